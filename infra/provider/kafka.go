@@ -137,6 +137,14 @@ type KafkaArgs struct {
 	MaxConcurrentRestarts *int `pulumi:"maxConcurrentRestarts,optional"`
 	// How fast a broker may copy the replicas that it has lost: a rate such as 80MiB/s, or auto. Defaults to no limit.
 	RebuildThrottle *string `pulumi:"rebuildThrottle,optional"`
+	// How long the cluster must stay healthy before each broker restarts, in seconds.
+	MinHealthySeconds *int `pulumi:"minHealthySeconds,optional"`
+	// A shell command that runs in the project directory before each broker restarts. The update stops if it fails.
+	BeforeRestart *string `pulumi:"beforeRestart,optional"`
+	// A shell command that runs in the project directory once each restarted broker is back. The update stops if it fails.
+	AfterRestart *string `pulumi:"afterRestart,optional"`
+	// How long beforeRestart or afterRestart may run, in seconds. Defaults to 600.
+	HookTimeoutSeconds *int `pulumi:"hookTimeoutSeconds,optional"`
 	// Additional log directories besides dataDir, typically on other disks (JBOD).
 	MoreDataDirs []string `pulumi:"moreDataDirs,optional"`
 	// The space that a file keeps allocated on each data disk, such as 1g, for ops disk free. Defaults to no reserve.
@@ -338,7 +346,7 @@ func (e *Env) guardBrokers(ctx context.Context, k *KafkaArgs, previous []*KafkaA
 	if g.Startup != nil {
 		return lifecycle.Guarded{Prerequisite: g.Startup}, err
 	}
-	return lifecycle.Guarded{Guard: g.Guard, Probe: g.Probe, Expiries: g.Expiries, Notes: g.Notes}, err
+	return lifecycle.Guarded{Guard: g.Guard, Probe: g.Probe, Pacing: k.pacing(ctx, e), Expiries: g.Expiries, Notes: g.Notes}, err
 }
 
 // ignoreTopicMinISR excludes topicMinInsyncReplicas from diffs, because editing a topic must not need healthy brokers.
@@ -374,6 +382,7 @@ func (e *Env) forReturnedNodes(step func(policy.Change, context.Context, int32) 
 func (e *Env) inspectBrokers(ctx context.Context, k *KafkaArgs, seen *lifecycle.Seen) {
 	change := k.change(ctx, e)
 	k.recordDrift(seen, change.Drift(ctx, slices.Sorted(maps.Keys(k.UnreachableMachines()))))
+	k.recordDrift(seen, k.dueHooks(ctx, e))
 	k.Levels = nil
 	for _, l := range change.LevelsToRaise(ctx) {
 		if k.Levels == nil {

@@ -166,6 +166,7 @@ func inventoryJSON(t *testing.T, c stack.Config) string {
 	if cluster.Kafka != nil {
 		cluster.Kafka.RebuildThrottle = ""
 		cluster.Kafka.NoReceipt, cluster.Kafka.MaxConcurrentRestarts = false, 0 // cannot be recovered from the machines
+		cluster.Kafka.MinHealthySeconds, cluster.Kafka.HookTimeoutSeconds, cluster.Kafka.BeforeRestart, cluster.Kafka.AfterRestart = 0, 0, "", ""
 	}
 	cluster.Machines = slices.Clone(cluster.Machines)
 	for i, m := range cluster.Machines {

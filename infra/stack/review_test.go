@@ -247,3 +247,21 @@ func TestCompare_FirstSaltIsNoChange(t *testing.T) {
 		t.Errorf("replacing the salt: got %q, want an access change", got)
 	}
 }
+
+func TestCompare_ShowsPacingOfRestart(t *testing.T) {
+	const file = `config:
+  weir:cluster:
+    machines: [{name: a, address: 10.0.0.1}]
+    ssh: {agent: true, insecureIgnoreHostKey: true}
+    kafka: {mode: kraft, heap: 1g, minHealthySeconds: 30, afterRestart: cd hooks && ./undrain}
+`
+	before := revision(t, file)
+	s := stack.Compare(before, revision(t, strings.Replace(file, "1g", "2g", 1)), []string{"hooks/undrain"})
+	want := []string{"before each  wait until the cluster has stayed healthy for 30 s", "after each   run on this host: cd hooks && ./undrain"}
+	if len(s.Services) != 1 || !slices.Equal(s.Services[0].Pacing, want) {
+		t.Errorf("got the services %+v, want one with %q", s.Services, want)
+	}
+	if !slices.ContainsFunc(s.Differences, func(d stack.Difference) bool { return d.Key == "hooks/undrain" && d.NeedsReview() }) {
+		t.Errorf("the edited script needs no review: %+v", s.Differences)
+	}
+}

@@ -18,10 +18,14 @@ type Kafka struct {
 
 	// Whether each server may adopt an existing, manually started server that uses the same data directory.
 	Adopt pulumi.BoolPtrOutput `pulumi:"adopt"`
+	// A shell command that runs in the project directory once each restarted broker is back. The update stops if it fails.
+	AfterRestart pulumi.StringPtrOutput `pulumi:"afterRestart"`
 	// Computed: the cluster's CA, which signs the brokers' certificates.
 	Authority CertificatePtrOutput `pulumi:"authority"`
 	// The arguments from before an unfinished change, which some machines may still reflect.
 	Before pulumi.MapArrayOutput `pulumi:"before"`
+	// A shell command that runs in the project directory before each broker restarts. The update stops if it fails.
+	BeforeRestart pulumi.StringPtrOutput `pulumi:"beforeRestart"`
 	// The bind address: 0.0.0.0 or :: to listen on all interfaces. By default, each broker binds to its own address.
 	Bind pulumi.StringPtrOutput `pulumi:"bind"`
 	// The brokers' bootstrap addresses.
@@ -62,6 +66,8 @@ type Kafka struct {
 	ExternalListeners KafkaExternalListenerArrayOutput `pulumi:"externalListeners"`
 	// The JVM heap size, such as 512m. By default, it is derived from the machine's memory.
 	Heap pulumi.StringPtrOutput `pulumi:"heap"`
+	// How long beforeRestart or afterRestart may run, in seconds. Defaults to 600.
+	HookTimeoutSeconds pulumi.IntPtrOutput `pulumi:"hookTimeoutSeconds"`
 	// JVM options that replace the start script's garbage collector and compiler settings.
 	JvmOptions pulumi.StringPtrOutput `pulumi:"jvmOptions"`
 	// Computed: the cluster's current feature levels, set only if this run will raise them.
@@ -76,6 +82,8 @@ type Kafka struct {
 	Machines ShownMapOutput `pulumi:"machines"`
 	// How many brokers may restart at the same time, if they are in the same rack and share no partition. Defaults to 1.
 	MaxConcurrentRestarts pulumi.IntPtrOutput `pulumi:"maxConcurrentRestarts"`
+	// How long the cluster must stay healthy before each broker restarts, in seconds.
+	MinHealthySeconds pulumi.IntPtrOutput `pulumi:"minHealthySeconds"`
 	// The metadata mode, zookeeper or kraft. Defaults to zookeeper.
 	Mode pulumi.StringPtrOutput `pulumi:"mode"`
 	// Additional log directories besides dataDir, typically on other disks (JBOD).
@@ -181,8 +189,12 @@ func (KafkaState) ElementType() reflect.Type {
 type kafkaArgs struct {
 	// Whether each server may adopt an existing, manually started server that uses the same data directory.
 	Adopt *bool `pulumi:"adopt"`
+	// A shell command that runs in the project directory once each restarted broker is back. The update stops if it fails.
+	AfterRestart *string `pulumi:"afterRestart"`
 	// Computed: the cluster's CA, which signs the brokers' certificates.
 	Authority *Certificate `pulumi:"authority"`
+	// A shell command that runs in the project directory before each broker restarts. The update stops if it fails.
+	BeforeRestart *string `pulumi:"beforeRestart"`
 	// The bind address: 0.0.0.0 or :: to listen on all interfaces. By default, each broker binds to its own address.
 	Bind *string `pulumi:"bind"`
 	// The brokers, one per machine.
@@ -219,6 +231,8 @@ type kafkaArgs struct {
 	ExternalListeners []KafkaExternalListener `pulumi:"externalListeners"`
 	// The JVM heap size, such as 512m. By default, it is derived from the machine's memory.
 	Heap *string `pulumi:"heap"`
+	// How long beforeRestart or afterRestart may run, in seconds. Defaults to 600.
+	HookTimeoutSeconds *int `pulumi:"hookTimeoutSeconds"`
 	// JVM options that replace the start script's garbage collector and compiler settings.
 	JvmOptions *string `pulumi:"jvmOptions"`
 	// Computed: the cluster's current feature levels, set only if this run will raise them.
@@ -231,6 +245,8 @@ type kafkaArgs struct {
 	Machines map[string]Shown `pulumi:"machines"`
 	// How many brokers may restart at the same time, if they are in the same rack and share no partition. Defaults to 1.
 	MaxConcurrentRestarts *int `pulumi:"maxConcurrentRestarts"`
+	// How long the cluster must stay healthy before each broker restarts, in seconds.
+	MinHealthySeconds *int `pulumi:"minHealthySeconds"`
 	// The metadata mode, zookeeper or kraft. Defaults to zookeeper.
 	Mode *string `pulumi:"mode"`
 	// Additional log directories besides dataDir, typically on other disks (JBOD).
@@ -279,8 +295,12 @@ type kafkaArgs struct {
 type KafkaArgs struct {
 	// Whether each server may adopt an existing, manually started server that uses the same data directory.
 	Adopt pulumi.BoolPtrInput
+	// A shell command that runs in the project directory once each restarted broker is back. The update stops if it fails.
+	AfterRestart pulumi.StringPtrInput
 	// Computed: the cluster's CA, which signs the brokers' certificates.
 	Authority CertificatePtrInput
+	// A shell command that runs in the project directory before each broker restarts. The update stops if it fails.
+	BeforeRestart pulumi.StringPtrInput
 	// The bind address: 0.0.0.0 or :: to listen on all interfaces. By default, each broker binds to its own address.
 	Bind pulumi.StringPtrInput
 	// The brokers, one per machine.
@@ -317,6 +337,8 @@ type KafkaArgs struct {
 	ExternalListeners KafkaExternalListenerArrayInput
 	// The JVM heap size, such as 512m. By default, it is derived from the machine's memory.
 	Heap pulumi.StringPtrInput
+	// How long beforeRestart or afterRestart may run, in seconds. Defaults to 600.
+	HookTimeoutSeconds pulumi.IntPtrInput
 	// JVM options that replace the start script's garbage collector and compiler settings.
 	JvmOptions pulumi.StringPtrInput
 	// Computed: the cluster's current feature levels, set only if this run will raise them.
@@ -329,6 +351,8 @@ type KafkaArgs struct {
 	Machines ShownMapInput
 	// How many brokers may restart at the same time, if they are in the same rack and share no partition. Defaults to 1.
 	MaxConcurrentRestarts pulumi.IntPtrInput
+	// How long the cluster must stay healthy before each broker restarts, in seconds.
+	MinHealthySeconds pulumi.IntPtrInput
 	// The metadata mode, zookeeper or kraft. Defaults to zookeeper.
 	Mode pulumi.StringPtrInput
 	// Additional log directories besides dataDir, typically on other disks (JBOD).
@@ -415,6 +439,11 @@ func (o KafkaOutput) Adopt() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.BoolPtrOutput { return v.Adopt }).(pulumi.BoolPtrOutput)
 }
 
+// A shell command that runs in the project directory once each restarted broker is back. The update stops if it fails.
+func (o KafkaOutput) AfterRestart() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.AfterRestart }).(pulumi.StringPtrOutput)
+}
+
 // Computed: the cluster's CA, which signs the brokers' certificates.
 func (o KafkaOutput) Authority() CertificatePtrOutput {
 	return o.ApplyT(func(v *Kafka) CertificatePtrOutput { return v.Authority }).(CertificatePtrOutput)
@@ -423,6 +452,11 @@ func (o KafkaOutput) Authority() CertificatePtrOutput {
 // The arguments from before an unfinished change, which some machines may still reflect.
 func (o KafkaOutput) Before() pulumi.MapArrayOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.MapArrayOutput { return v.Before }).(pulumi.MapArrayOutput)
+}
+
+// A shell command that runs in the project directory before each broker restarts. The update stops if it fails.
+func (o KafkaOutput) BeforeRestart() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.BeforeRestart }).(pulumi.StringPtrOutput)
 }
 
 // The bind address: 0.0.0.0 or :: to listen on all interfaces. By default, each broker binds to its own address.
@@ -525,6 +559,11 @@ func (o KafkaOutput) Heap() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.Heap }).(pulumi.StringPtrOutput)
 }
 
+// How long beforeRestart or afterRestart may run, in seconds. Defaults to 600.
+func (o KafkaOutput) HookTimeoutSeconds() pulumi.IntPtrOutput {
+	return o.ApplyT(func(v *Kafka) pulumi.IntPtrOutput { return v.HookTimeoutSeconds }).(pulumi.IntPtrOutput)
+}
+
 // JVM options that replace the start script's garbage collector and compiler settings.
 func (o KafkaOutput) JvmOptions() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.JvmOptions }).(pulumi.StringPtrOutput)
@@ -558,6 +597,11 @@ func (o KafkaOutput) Machines() ShownMapOutput {
 // How many brokers may restart at the same time, if they are in the same rack and share no partition. Defaults to 1.
 func (o KafkaOutput) MaxConcurrentRestarts() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.IntPtrOutput { return v.MaxConcurrentRestarts }).(pulumi.IntPtrOutput)
+}
+
+// How long the cluster must stay healthy before each broker restarts, in seconds.
+func (o KafkaOutput) MinHealthySeconds() pulumi.IntPtrOutput {
+	return o.ApplyT(func(v *Kafka) pulumi.IntPtrOutput { return v.MinHealthySeconds }).(pulumi.IntPtrOutput)
 }
 
 // The metadata mode, zookeeper or kraft. Defaults to zookeeper.

@@ -2449,10 +2449,14 @@ func (o ClusterJumpPtrOutput) User() pulumi.StringPtrOutput {
 type ClusterKafka struct {
 	// Lets each broker take over from a manually started broker that uses the same `dataDir`. The existing broker is stopped and its data is reused. It has no effect if there is no such broker.
 	Adopt *bool `pulumi:"adopt"`
+	// A shell command that runs on the workstation once each restarted broker is back. The run stops if it fails.
+	AfterRestart *string `pulumi:"afterRestart"`
 	// Controls whether `ops up` reassigns partitions onto new brokers and away from brokers that are being removed: `ask`, which prompts first, `always` or `never`. Defaults to `ask`.
 	Balance *string `pulumi:"balance"`
 	// Makes the reassignments of `ops up` even out traffic too, as `ops balance` does. Otherwise, they spread the leaders by count. See [Rebalance the cluster](docs/topics.md#rebalance-the-cluster).
 	BalanceTraffic *bool `pulumi:"balanceTraffic"`
+	// A shell command that runs on the workstation before each broker restarts. The run stops if it fails. See [Hooks](docs/changes.md#hooks).
+	BeforeRestart *string `pulumi:"beforeRestart"`
 	// Makes the brokers listen on all interfaces. It must be `0.0.0.0` or `::`. Defaults to each machine's address.
 	Bind *string `pulumi:"bind"`
 	// Maps machine names to broker IDs. Defaults to all machines, numbered in order from 0.
@@ -2483,6 +2487,8 @@ type ClusterKafka struct {
 	ExternalListeners []ClusterExternalListener `pulumi:"externalListeners"`
 	// The JVM heap size (-Xmx), such as `512m`. Defaults to a quarter of the machine's memory, at most 6 GB.
 	Heap *string `pulumi:"heap"`
+	// How long `beforeRestart` or `afterRestart` may run before it is killed. Defaults to `600`.
+	HookTimeoutSeconds *int `pulumi:"hookTimeoutSeconds"`
 	// Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` shortens the startup at the cost of peak performance. It can also contain system properties (`-Dname=value`). `-XX:SharedArchiveFile=PATH` names a class data sharing archive, which halves the work of starting a server. With Kafka 3.9.2 and 4.4.0, an `ops up` that changes the brokers creates a missing archive in the background.
 	JvmOptions *string `pulumi:"jvmOptions"`
 	// Defines custom listeners, which replace `port`, `tls` and `security`. They require a cluster without ZooKeeper. The first one is the inter-broker listener. Configure their authentication and encryption under `config`, using Kafka's own settings.
@@ -2491,6 +2497,8 @@ type ClusterKafka struct {
 	LogLevels map[string]string `pulumi:"logLevels"`
 	// How many brokers may restart at the same time, if they are in the same rack and share no partition. See [Restart in batches](docs/changes.md#restart-in-batches). Defaults to `1`.
 	MaxConcurrentRestarts *int `pulumi:"maxConcurrentRestarts"`
+	// How long the cluster must stay healthy before each broker restarts. See [Pace a restart](docs/changes.md#pace-a-restart).
+	MinHealthySeconds *int `pulumi:"minHealthySeconds"`
 	// The metadata mode, `zookeeper` or `kraft`. Kafka 4 supports only `kraft`. Defaults to `zookeeper`.
 	Mode *string `pulumi:"mode"`
 	// Gives the brokers on some machines their own heap size, JVM options, log directories or settings. If several entries list a machine, the later ones take precedence. See [Settings per machine](docs/stack-file.md#settings-per-machine).
@@ -2540,10 +2548,14 @@ type ClusterKafkaInput interface {
 type ClusterKafkaArgs struct {
 	// Lets each broker take over from a manually started broker that uses the same `dataDir`. The existing broker is stopped and its data is reused. It has no effect if there is no such broker.
 	Adopt pulumi.BoolPtrInput `pulumi:"adopt"`
+	// A shell command that runs on the workstation once each restarted broker is back. The run stops if it fails.
+	AfterRestart pulumi.StringPtrInput `pulumi:"afterRestart"`
 	// Controls whether `ops up` reassigns partitions onto new brokers and away from brokers that are being removed: `ask`, which prompts first, `always` or `never`. Defaults to `ask`.
 	Balance pulumi.StringPtrInput `pulumi:"balance"`
 	// Makes the reassignments of `ops up` even out traffic too, as `ops balance` does. Otherwise, they spread the leaders by count. See [Rebalance the cluster](docs/topics.md#rebalance-the-cluster).
 	BalanceTraffic pulumi.BoolPtrInput `pulumi:"balanceTraffic"`
+	// A shell command that runs on the workstation before each broker restarts. The run stops if it fails. See [Hooks](docs/changes.md#hooks).
+	BeforeRestart pulumi.StringPtrInput `pulumi:"beforeRestart"`
 	// Makes the brokers listen on all interfaces. It must be `0.0.0.0` or `::`. Defaults to each machine's address.
 	Bind pulumi.StringPtrInput `pulumi:"bind"`
 	// Maps machine names to broker IDs. Defaults to all machines, numbered in order from 0.
@@ -2574,6 +2586,8 @@ type ClusterKafkaArgs struct {
 	ExternalListeners ClusterExternalListenerArrayInput `pulumi:"externalListeners"`
 	// The JVM heap size (-Xmx), such as `512m`. Defaults to a quarter of the machine's memory, at most 6 GB.
 	Heap pulumi.StringPtrInput `pulumi:"heap"`
+	// How long `beforeRestart` or `afterRestart` may run before it is killed. Defaults to `600`.
+	HookTimeoutSeconds pulumi.IntPtrInput `pulumi:"hookTimeoutSeconds"`
 	// Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` shortens the startup at the cost of peak performance. It can also contain system properties (`-Dname=value`). `-XX:SharedArchiveFile=PATH` names a class data sharing archive, which halves the work of starting a server. With Kafka 3.9.2 and 4.4.0, an `ops up` that changes the brokers creates a missing archive in the background.
 	JvmOptions pulumi.StringPtrInput `pulumi:"jvmOptions"`
 	// Defines custom listeners, which replace `port`, `tls` and `security`. They require a cluster without ZooKeeper. The first one is the inter-broker listener. Configure their authentication and encryption under `config`, using Kafka's own settings.
@@ -2582,6 +2596,8 @@ type ClusterKafkaArgs struct {
 	LogLevels pulumi.StringMapInput `pulumi:"logLevels"`
 	// How many brokers may restart at the same time, if they are in the same rack and share no partition. See [Restart in batches](docs/changes.md#restart-in-batches). Defaults to `1`.
 	MaxConcurrentRestarts pulumi.IntPtrInput `pulumi:"maxConcurrentRestarts"`
+	// How long the cluster must stay healthy before each broker restarts. See [Pace a restart](docs/changes.md#pace-a-restart).
+	MinHealthySeconds pulumi.IntPtrInput `pulumi:"minHealthySeconds"`
 	// The metadata mode, `zookeeper` or `kraft`. Kafka 4 supports only `kraft`. Defaults to `zookeeper`.
 	Mode pulumi.StringPtrInput `pulumi:"mode"`
 	// Gives the brokers on some machines their own heap size, JVM options, log directories or settings. If several entries list a machine, the later ones take precedence. See [Settings per machine](docs/stack-file.md#settings-per-machine).
@@ -2699,6 +2715,11 @@ func (o ClusterKafkaOutput) Adopt() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v ClusterKafka) *bool { return v.Adopt }).(pulumi.BoolPtrOutput)
 }
 
+// A shell command that runs on the workstation once each restarted broker is back. The run stops if it fails.
+func (o ClusterKafkaOutput) AfterRestart() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v ClusterKafka) *string { return v.AfterRestart }).(pulumi.StringPtrOutput)
+}
+
 // Controls whether `ops up` reassigns partitions onto new brokers and away from brokers that are being removed: `ask`, which prompts first, `always` or `never`. Defaults to `ask`.
 func (o ClusterKafkaOutput) Balance() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterKafka) *string { return v.Balance }).(pulumi.StringPtrOutput)
@@ -2707,6 +2728,11 @@ func (o ClusterKafkaOutput) Balance() pulumi.StringPtrOutput {
 // Makes the reassignments of `ops up` even out traffic too, as `ops balance` does. Otherwise, they spread the leaders by count. See [Rebalance the cluster](docs/topics.md#rebalance-the-cluster).
 func (o ClusterKafkaOutput) BalanceTraffic() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v ClusterKafka) *bool { return v.BalanceTraffic }).(pulumi.BoolPtrOutput)
+}
+
+// A shell command that runs on the workstation before each broker restarts. The run stops if it fails. See [Hooks](docs/changes.md#hooks).
+func (o ClusterKafkaOutput) BeforeRestart() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v ClusterKafka) *string { return v.BeforeRestart }).(pulumi.StringPtrOutput)
 }
 
 // Makes the brokers listen on all interfaces. It must be `0.0.0.0` or `::`. Defaults to each machine's address.
@@ -2784,6 +2810,11 @@ func (o ClusterKafkaOutput) Heap() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterKafka) *string { return v.Heap }).(pulumi.StringPtrOutput)
 }
 
+// How long `beforeRestart` or `afterRestart` may run before it is killed. Defaults to `600`.
+func (o ClusterKafkaOutput) HookTimeoutSeconds() pulumi.IntPtrOutput {
+	return o.ApplyT(func(v ClusterKafka) *int { return v.HookTimeoutSeconds }).(pulumi.IntPtrOutput)
+}
+
 // Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` shortens the startup at the cost of peak performance. It can also contain system properties (`-Dname=value`). `-XX:SharedArchiveFile=PATH` names a class data sharing archive, which halves the work of starting a server. With Kafka 3.9.2 and 4.4.0, an `ops up` that changes the brokers creates a missing archive in the background.
 func (o ClusterKafkaOutput) JvmOptions() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterKafka) *string { return v.JvmOptions }).(pulumi.StringPtrOutput)
@@ -2802,6 +2833,11 @@ func (o ClusterKafkaOutput) LogLevels() pulumi.StringMapOutput {
 // How many brokers may restart at the same time, if they are in the same rack and share no partition. See [Restart in batches](docs/changes.md#restart-in-batches). Defaults to `1`.
 func (o ClusterKafkaOutput) MaxConcurrentRestarts() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v ClusterKafka) *int { return v.MaxConcurrentRestarts }).(pulumi.IntPtrOutput)
+}
+
+// How long the cluster must stay healthy before each broker restarts. See [Pace a restart](docs/changes.md#pace-a-restart).
+func (o ClusterKafkaOutput) MinHealthySeconds() pulumi.IntPtrOutput {
+	return o.ApplyT(func(v ClusterKafka) *int { return v.MinHealthySeconds }).(pulumi.IntPtrOutput)
 }
 
 // The metadata mode, `zookeeper` or `kraft`. Kafka 4 supports only `kraft`. Defaults to `zookeeper`.
@@ -2918,6 +2954,16 @@ func (o ClusterKafkaPtrOutput) Adopt() pulumi.BoolPtrOutput {
 	}).(pulumi.BoolPtrOutput)
 }
 
+// A shell command that runs on the workstation once each restarted broker is back. The run stops if it fails.
+func (o ClusterKafkaPtrOutput) AfterRestart() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v *ClusterKafka) *string {
+		if v == nil {
+			return nil
+		}
+		return v.AfterRestart
+	}).(pulumi.StringPtrOutput)
+}
+
 // Controls whether `ops up` reassigns partitions onto new brokers and away from brokers that are being removed: `ask`, which prompts first, `always` or `never`. Defaults to `ask`.
 func (o ClusterKafkaPtrOutput) Balance() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *ClusterKafka) *string {
@@ -2936,6 +2982,16 @@ func (o ClusterKafkaPtrOutput) BalanceTraffic() pulumi.BoolPtrOutput {
 		}
 		return v.BalanceTraffic
 	}).(pulumi.BoolPtrOutput)
+}
+
+// A shell command that runs on the workstation before each broker restarts. The run stops if it fails. See [Hooks](docs/changes.md#hooks).
+func (o ClusterKafkaPtrOutput) BeforeRestart() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v *ClusterKafka) *string {
+		if v == nil {
+			return nil
+		}
+		return v.BeforeRestart
+	}).(pulumi.StringPtrOutput)
 }
 
 // Makes the brokers listen on all interfaces. It must be `0.0.0.0` or `::`. Defaults to each machine's address.
@@ -3088,6 +3144,16 @@ func (o ClusterKafkaPtrOutput) Heap() pulumi.StringPtrOutput {
 	}).(pulumi.StringPtrOutput)
 }
 
+// How long `beforeRestart` or `afterRestart` may run before it is killed. Defaults to `600`.
+func (o ClusterKafkaPtrOutput) HookTimeoutSeconds() pulumi.IntPtrOutput {
+	return o.ApplyT(func(v *ClusterKafka) *int {
+		if v == nil {
+			return nil
+		}
+		return v.HookTimeoutSeconds
+	}).(pulumi.IntPtrOutput)
+}
+
 // Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` shortens the startup at the cost of peak performance. It can also contain system properties (`-Dname=value`). `-XX:SharedArchiveFile=PATH` names a class data sharing archive, which halves the work of starting a server. With Kafka 3.9.2 and 4.4.0, an `ops up` that changes the brokers creates a missing archive in the background.
 func (o ClusterKafkaPtrOutput) JvmOptions() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *ClusterKafka) *string {
@@ -3125,6 +3191,16 @@ func (o ClusterKafkaPtrOutput) MaxConcurrentRestarts() pulumi.IntPtrOutput {
 			return nil
 		}
 		return v.MaxConcurrentRestarts
+	}).(pulumi.IntPtrOutput)
+}
+
+// How long the cluster must stay healthy before each broker restarts. See [Pace a restart](docs/changes.md#pace-a-restart).
+func (o ClusterKafkaPtrOutput) MinHealthySeconds() pulumi.IntPtrOutput {
+	return o.ApplyT(func(v *ClusterKafka) *int {
+		if v == nil {
+			return nil
+		}
+		return v.MinHealthySeconds
 	}).(pulumi.IntPtrOutput)
 }
 

@@ -25,6 +25,8 @@ type Change struct {
 	Gate func(rollout.Event)
 	// Canary, if not nil, is a canary client that uses the cluster during the change.
 	Canary Canary
+	// Pacing requires a Guard.
+	Pacing Pacing
 	// Leaving are the machines that the component is being removed from. Unreachable ones are skipped and
 	// reported to Left, if it is not nil.
 	Leaving      map[string]DepartingMachine
@@ -270,6 +272,9 @@ func (f *Fleet) switchOver(ctx context.Context, targets map[string]Target, plans
 	}
 	if len(startsOf(plansOf(plans, r.Fresh))) == 0 { // no service is joining, and a missing server may be the next one to be changed
 		r.Joined = func(context.Context) error { return nil }
+	}
+	if err := f.attachPacing(ctx, &r, change.Pacing); err != nil {
+		return err
 	}
 	attachWitness(ctx, &r, change.Canary)
 	return f.rollBackTakeover(ctx, targets, plans, rollout.Run(ctx, r))

@@ -51,7 +51,7 @@ func (c *crashBypass) order(next rollout.OrderFunc) rollout.OrderFunc {
 		}
 		for _, name := range pending {
 			if c.isCrashing(ctx, name) {
-				return []rollout.Turn{{Machine: name, Why: "service is crash-looping", First: true}}, nil
+				return []rollout.Turn{{Machine: name, Why: "service is crash-looping", First: true, Down: true}}, nil
 			}
 		}
 		c.mu.Lock()

@@ -29,6 +29,9 @@ type Restart struct {
 	Guard   Restarter
 	// Canary, if not nil, is a canary client that uses the cluster during the restart.
 	Canary Canary
+	Pacing Pacing
+	// OnStart, if not nil, is called once the hosts are locked.
+	OnStart func()
 	// Timeout is how long a gate waits without progress, and how long a machine may take to boot. The defaults are
 	// progress.StallTimeout and rollout.DefaultTimeout.
 	Timeout time.Duration
@@ -49,7 +52,12 @@ func (f *Fleet) Restart(ctx context.Context, hosts map[string]remote.Host, r Res
 			return err
 		}
 	}
-	return f.Locked(ctx, hosts, func() error { return f.restart(ctx, hosts, r) })
+	return f.Locked(ctx, hosts, func() error {
+		if r.OnStart != nil {
+			r.OnStart()
+		}
+		return f.restart(ctx, hosts, r)
+	})
 }
 
 // serialized returns an observer that machines which boot at the same time can share, or nil if observe is nil.
@@ -96,6 +104,9 @@ func (f *Fleet) restart(ctx context.Context, hosts map[string]remote.Host, r Res
 		roll.Switched = func(ctx context.Context) error { return f.relock(ctx, hosts) }
 	}
 	attachGates(&roll, g)
+	if err := f.attachPacing(ctx, &roll, r.Pacing); err != nil {
+		return err
+	}
 	attachWitness(ctx, &roll, r.Canary)
 	return rollout.Run(ctx, roll)
 }

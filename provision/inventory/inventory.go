@@ -161,6 +161,14 @@ type Kafka struct {
 	MaxConcurrentRestarts int `json:"maxConcurrentRestarts,omitempty"`
 	// RebuildThrottle is the limit on copying a broker's lost replicas: "auto", or a rate such as "80MiB/s". It is omitted if there is none.
 	RebuildThrottle string `json:"rebuildThrottle,omitempty"`
+	// MinHealthySeconds is how long the cluster must stay healthy before each broker restarts.
+	MinHealthySeconds int `json:"minHealthySeconds,omitempty"`
+	// BeforeRestart is the shell command that runs before each broker restarts.
+	BeforeRestart string `json:"beforeRestart,omitempty"`
+	// AfterRestart is the shell command that runs after each broker has restarted.
+	AfterRestart string `json:"afterRestart,omitempty"`
+	// HookTimeoutSeconds limits each of those commands. It is omitted without them, or if it is not declared.
+	HookTimeoutSeconds int `json:"hookTimeoutSeconds,omitempty"`
 }
 
 // Listener describes a listener that every broker exposes.

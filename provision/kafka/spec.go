@@ -84,6 +84,10 @@ type Spec struct {
 	// RebuildThrottle limits how fast a broker copies the replicas that it has lost: [AutoThrottle], or a rate such as
 	// "80MiB/s". The default is no limit. No file on a machine depends on it.
 	RebuildThrottle string
+	// MinHealthySeconds is how long the cluster must stay healthy before each broker restarts. BeforeRestart and AfterRestart are
+	// shell commands for each restart, which HookTimeoutSeconds limits. No file on a machine depends on them.
+	MinHealthySeconds, HookTimeoutSeconds int
+	BeforeRestart, AfterRestart           string
 	// TLS, if not nil, adds two encrypted listeners.
 	TLS *TLS
 	// Security, if not nil, requires every client to authenticate with a certificate or password. It requires

@@ -54,8 +54,29 @@ func Validate(s Spec) problem.List {
 		p.Add("maxConcurrentRestarts", "invalid value %d: must be at least 1", s.MaxConcurrentRestarts)
 	}
 	validateRebuildThrottle(s, &p)
+	validatePacing(s, &p)
 	validateOverrides(s, &p)
 	return p
+}
+
+// maxPacingSeconds rejects a value in milliseconds. An interrupted rolling restart can be resumed only for a day.
+const maxPacingSeconds = 24 * 60 * 60
+
+func validatePacing(s Spec, p *problem.List) {
+	seconds := func(key string, n int) {
+		if n < 0 || n > maxPacingSeconds {
+			p.Add(key, "invalid value %d: must be between 1 and %d", n, maxPacingSeconds)
+		}
+	}
+	command := func(key, text string) {
+		if text != "" && strings.TrimSpace(text) == "" || strings.ContainsRune(text, 0) {
+			p.Add(key, "must be a shell command")
+		}
+	}
+	seconds("minHealthySeconds", s.MinHealthySeconds)
+	seconds("hookTimeoutSeconds", s.HookTimeoutSeconds)
+	command("beforeRestart", s.BeforeRestart)
+	command("afterRestart", s.AfterRestart)
 }
 
 func validateMode(s Spec, p *problem.List) {

@@ -17,6 +17,8 @@ type Turn struct {
 	Batch int `json:"batch,omitempty"`
 	// First is true if no other machine can safely change before this one.
 	First bool `json:"-"`
+	// Down is true if the machine's server is known to serve no clients.
+	Down bool `json:"-"`
 }
 
 // Conditions describes what the gates of a change wait for.
@@ -24,8 +26,14 @@ type Conditions struct {
 	Before  string `json:"before,omitempty"`
 	After   string `json:"after,omitempty"`
 	Healthy string `json:"healthy,omitempty"`
-	// Leaders is what each restart finally waits for, after a preferred leader election. It is omitted if there is no election.
+	// Leaders is the condition that follows the preferred leader election after each restart. It is omitted if there is no election.
 	Leaders string `json:"leaders,omitempty"`
+	// MinHealthySeconds is how long the cluster must stay healthy before each restart of a broker.
+	MinHealthySeconds int `json:"minHealthySeconds,omitempty"`
+	// BeforeHook is the command that runs before each restart of a broker.
+	BeforeHook string `json:"beforeHook,omitempty"`
+	// AfterHook is the command that runs after each restart of a broker.
+	AfterHook string `json:"afterHook,omitempty"`
 }
 
 // Lines describes the steps around each restart, and the last gate, for display in a plan. clean sanitizes each description.
@@ -36,8 +44,13 @@ func (c Conditions) Lines(clean func(string) string) (all []string) {
 		}
 	}
 	add("before each", "wait until", c.Before)
+	if c.MinHealthySeconds > 0 {
+		add("before each", "wait until", fmt.Sprintf("the cluster has stayed healthy for %d s", c.MinHealthySeconds))
+	}
+	add("before each", "run on this host:", c.BeforeHook)
 	add("after each", "wait until", c.After)
 	add("after each", "elect the preferred leaders, and wait until", c.Leaders)
+	add("after each", "run on this host:", c.AfterHook)
 	add("at the end", "wait until", c.Healthy)
 	return all
 }

@@ -15,6 +15,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -53,6 +54,8 @@ type Rollout struct {
 	// RestoreLeaders, if not nil, is polled after each batch. It is also polled before the first one, whose machines it then
 	// receives, because an interrupted run may have omitted it. The rollout continues if it fails or times out.
 	RestoreLeaders func(ctx context.Context, stopping []string) error
+	// Pacing requires Check.
+	Pacing Pacing
 	// AfterBatch extends the After gate of each batch's last machine.
 	AfterBatch func(ctx context.Context) error
 	// Switch changes one machine. It is called once per machine, and concurrently for fresh machines and within a batch.
@@ -100,6 +103,10 @@ const (
 	After    Step = "wait until it is back"
 	Healthy  Step = "wait until the cluster is healthy"
 	Leaders  Step = "restore the preferred leaders"
+	// Stable, BeforeHook and AfterHook are the steps of [Pacing].
+	Stable     Step = "wait while the cluster stays healthy"
+	BeforeHook Step = "run the beforeRestart hook"
+	AfterHook  Step = "run the afterRestart hook"
 	// Reboot is the part of Switch that waits for a machine to boot. It is reported only with the phase
 	// Waiting.
 	Reboot Step = "wait for its reboot"
@@ -207,6 +214,8 @@ func (e *Error) Unwrap() error { return e.Err }
 // Run executes the rollout. Errors are of type *Error.
 func Run(ctx context.Context, r Rollout) error {
 	run := &run{Rollout: r, pending: slices.Sorted(slices.Values(slices.Concat(r.Fresh, r.Running)))}
+	run.due = map[string]bool{}
+	maps.Copy(run.due, r.Pacing.Due)
 	if r.Timeout == 0 {
 		run.Timeout = timeout.Scaled(ctx, progress.StallTimeout)
 	}
@@ -216,11 +225,12 @@ func Run(ctx context.Context, r Rollout) error {
 	if err := run.rolling(ctx); err != nil {
 		return err
 	}
-	// If there were only fresh machines, this gate has just passed.
-	if len(r.Running) == 0 && len(r.Fresh) > 0 {
-		return nil
+	if len(r.Running) > 0 || len(r.Fresh) == 0 { // with only fresh machines, this gate has just passed
+		if err := run.gate(ctx, "", Healthy, r.Healthy); err != nil {
+			return err
+		}
 	}
-	return run.gate(ctx, "", Healthy, r.Healthy)
+	return run.afterHooks(ctx, run.overdue(nil))
 }
 
 // run holds the state of a rollout in progress.
@@ -230,6 +240,9 @@ type run struct {
 	batch []string
 	// restored is true once RestoreLeaders has been polled.
 	restored bool
+	// prepared lists the machines whose Before hook has begun, and due is the current value of [Pacing.Due].
+	prepared []string
+	due      map[string]bool
 
 	mu sync.Mutex
 	// changed lists the running machines whose switch has succeeded.
@@ -272,7 +285,7 @@ func (r *run) rolling(ctx context.Context) error {
 			return err
 		}
 		pending = slices.DeleteFunc(pending, func(m string) bool { return slices.Contains(batch, m) })
-		if err := r.afterBatch(ctx); err != nil {
+		if err := r.afterBatch(ctx, batch); err != nil {
 			return err
 		}
 	}
@@ -302,17 +315,13 @@ func (r *run) awaitNext(ctx context.Context, pending []string) ([]string, error)
 // errOvertaken means that another machine must change before the one that was waiting.
 var errOvertaken = errors.New("another machine has priority")
 
-// awaitTurn waits at the gate before a machine's switch. Meanwhile, another machine may get priority: a broker that
+// awaitTurn waits at the gate before a machine's switch. Another machine may get priority during the wait: a broker that
 // has just stopped is noticed only after a delay, and no other machine can change until it is back.
 func (r *run) awaitTurn(ctx context.Context, turn Turn, pending []string, condition func(context.Context) error) error {
 	overtaken := false
 	err := r.gate(ctx, turn.Machine, Before, func(ctx context.Context) error {
 		err := condition(ctx)
-		if err == nil || turn.First || r.Order == nil || errors.As(err, new(*backoff.PermanentError)) {
-			return err
-		}
-		turns, cause := r.Order(ctx, slices.Clone(pending))
-		if overtaken = cause == nil && len(turns) > 0 && turns[0].First && turns[0].Machine != turn.Machine; overtaken {
+		if overtaken = err != nil && r.isOvertaken(ctx, turn, pending, err); overtaken {
 			return nil
 		}
 		return err
@@ -321,6 +330,15 @@ func (r *run) awaitTurn(ctx context.Context, turn Turn, pending []string, condit
 		return errOvertaken
 	}
 	return err
+}
+
+// isOvertaken reports whether another machine must go first, given the error of the waiting machine's gate.
+func (r *run) isOvertaken(ctx context.Context, turn Turn, pending []string, gateErr error) bool {
+	if turn.First || r.Order == nil || errors.As(gateErr, new(*backoff.PermanentError)) {
+		return false
+	}
+	turns, err := r.Order(ctx, slices.Clone(pending))
+	return err == nil && len(turns) > 0 && turns[0].First && turns[0].Machine != turn.Machine
 }
 
 // checkEach checks a gate for each machine of a batch.

@@ -12,9 +12,12 @@ import (
 // receiptFields matches the values in a receipt: the records sent, any duplicates, the longest pause and its step.
 var receiptFields = regexp.MustCompile(`^\D*(\d+)\D+\d+\D+(?:(\d+) \D+)?(\d+\.\d+)[^(]*(?:\((.*)\))?`)
 
+var latencies = regexp.MustCompile(`, p99 latency [0-9.]+ ms before and [0-9.]+ ms during`)
+
 // checkReceipt returns an error unless line is exactly what ops prints for a run that read all records back in order.
 // Two runs cannot be compared by their shape, because only some have duplicates.
 func checkReceipt(line string) error {
+	line = latencies.ReplaceAllString(line, "")
 	fields := receiptFields.FindStringSubmatch(line)
 	if fields == nil {
 		return fmt.Errorf("%q is not a receipt", line)

@@ -348,6 +348,17 @@ type Kafka struct {
 	// leadership off it meanwhile. It is a rate such as `80MiB/s`, or `auto`. See
 	// [Throttle a rebuild](../data.md#throttle-a-rebuild). Defaults to no limit.
 	RebuildThrottle string `yaml:"rebuildThrottle" json:",omitempty"`
+	// MinHealthySeconds is how long the cluster must stay healthy before each broker restarts. See
+	// [Pace a restart](../changes.md#pace-a-restart). Optional.
+	MinHealthySeconds int `yaml:"minHealthySeconds" json:",omitempty"`
+	// BeforeRestart is a shell command that runs on the workstation before each broker restarts. The run stops if it fails. See
+	// [Hooks](../changes.md#hooks). Optional.
+	BeforeRestart string `yaml:"beforeRestart" json:",omitempty"`
+	// AfterRestart is a shell command that runs on the workstation once each restarted broker is back. The run stops if it fails.
+	// Optional.
+	AfterRestart string `yaml:"afterRestart" json:",omitempty"`
+	// HookTimeoutSeconds is how long `beforeRestart` or `afterRestart` may run before it is killed. Defaults to `600`.
+	HookTimeoutSeconds int `yaml:"hookTimeoutSeconds" json:",omitempty"`
 	// Adopt lets each broker take over from a manually started broker that uses the same `dataDir`. The
 	// existing broker is stopped and its data is reused. It has no effect if there is no such broker.
 	Adopt bool `yaml:"adopt"`

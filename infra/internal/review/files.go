@@ -63,6 +63,10 @@ func namedFiles(c config.Config, stackFile []byte) fileNames {
 	if c.Kafka != nil && c.Kafka.TLS != nil {
 		n.add(cluster, c.Kafka.TLS.Sign, true)
 	}
+	if c.Kafka != nil {
+		n.add(cluster, c.Kafka.BeforeRestart, true)
+		n.add(cluster, c.Kafka.AfterRestart, true)
+	}
 	c.Include = nil // compareKeys compares their entries
 	visitStrings(reflect.ValueOf(c), func(text string) { n.add(cluster, text, false) })
 	return n

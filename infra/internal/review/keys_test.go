@@ -18,6 +18,7 @@ var classes = map[string][]string{
 		"Config: include", "Machine: architecture rack", "Java: install", "OS: openFiles maxMapCount swappiness transparentHugePages",
 		"ZooKeeper: tickTime initLimit syncLimit heap",
 		"Kafka: heap controllerHeap overrides logLevels shutdownTimeoutSeconds maxConcurrentRestarts rebuildThrottle receipt balance balanceTraffic diskReserve", "Override: machines heap",
+		"Kafka: minHealthySeconds hookTimeoutSeconds",
 		"HDFS: nameNodeHeap dataNodeHeap", "Spark: master workers cores memory", "Connect: machines heap", "Connector: tasks", "Mirror: tasks",
 		"Backup: interval", "Monitoring: interval watchdog alerts", "Topic: needsAllReplicas", "Job: interval cores memory driverMemory",
 	},
@@ -48,7 +49,7 @@ var classes = map[string][]string{
 		"Machine: name address", "MirrorSource: bootstrap", "Backup: name to exclude encryptionKeys", "Connector: name", "Mirror: name", "Job: name",
 	},
 	"unknown": {
-		"ZooKeeper: jvmOptions config", "Kafka: jvmOptions config controllerConfig", "Override: jvmOptions config", "Spark: config",
+		"ZooKeeper: jvmOptions config", "Kafka: jvmOptions config controllerConfig beforeRestart afterRestart", "Override: jvmOptions config", "Spark: config",
 		"Connect: jvmOptions config", "Connector: class config", "Mirror: config", "Topic: config", "Job: args arguments config",
 	},
 	// These sections always exist, so only the keys below them can change.

@@ -9,6 +9,9 @@ import (
 	"slices"
 
 	"weir/infra/internal/config"
+	"weir/provision/kafka"
+	"weir/provision/properties"
+	"weir/provision/rollout"
 )
 
 // Summary describes what changes between two revisions of a stack file.
@@ -57,6 +60,8 @@ type Service struct {
 	Action string `json:"action"`
 	// Machines lists the machines on which that happens.
 	Machines []string `json:"machines"`
+	// Pacing describes the healthy period and the hooks of each restart. It is omitted unless they are declared.
+	Pacing []string `json:"pacing,omitempty"`
 }
 
 // Values of Difference.Action.
@@ -78,7 +83,18 @@ func Compare(before, after Revision, touched []string) Summary {
 	was, now := withoutUnsetSecrets(before, after)
 	all := slices.Concat(compareKeys(was, now, machines), compareACLs(before.Config, after.Config),
 		comparePrefixes(before.Config, after.Config), compareOutsideCluster(before.File, after.File), usedFiles(after.Config, after.File, touched))
-	return Summary{Differences: append([]Difference{}, all...), Services: machines.services}
+	return Summary{Differences: append([]Difference{}, all...), Services: withPacing(machines.services, after.Config.Kafka)}
+}
+
+// withPacing adds the declared pacing to the restart of the brokers.
+func withPacing(services []Service, k *config.Kafka) []Service {
+	for i, s := range services {
+		if k != nil && s.Unit == kafka.Unit && s.Action == "restart" {
+			pacing := rollout.Conditions{MinHealthySeconds: k.MinHealthySeconds, BeforeHook: k.BeforeRestart, AfterHook: k.AfterRestart}
+			services[i].Pacing = pacing.Lines(func(command string) string { return properties.MaskEmbedded(command, config.Redacted) })
+		}
+	}
+	return services
 }
 
 // Incomparable returns the summary of a change to a file whose effects cannot be determined.

@@ -78,31 +78,3 @@ func TestUnfinished_UsesLastRunThatChangedStack(t *testing.T) {
 		}
 	}
 }
-
-func TestInterruptedRoll_LastsUntilRollFinishesOrExpires(t *testing.T) {
-	logs, now := runlog.In(t.TempDir(), "prod"), time.Now()
-	for _, then := range []struct {
-		roll    *runlog.Roll
-		outcome runlog.Outcome
-		want    string
-	}{
-		{&runlog.Roll{Since: now, Resume: "ops roll --reboot"}, runlog.Interrupted, "ops roll --reboot"},
-		{nil, runlog.Done, "ops roll --reboot"},
-		{&runlog.Roll{Since: now, Resume: "ops roll --reboot"}, runlog.Done, ""},
-		{&runlog.Roll{Since: now.Add(-runlog.Resumable), Resume: "ops roll"}, runlog.Failed, ""},
-	} {
-		now = now.Add(time.Second) // runs are sorted by start time
-		log, err := logs.Begin(runlog.Begin{Command: "any"}, func() time.Time { return now })
-		if err != nil {
-			t.Fatal(err)
-		}
-		log.Write(runlog.Entry{Roll: then.roll})
-		log.Write(runlog.Entry{End: &runlog.End{Outcome: then.outcome}})
-		if err := log.Close(); err != nil {
-			t.Fatal(err)
-		}
-		if got := interruptedRoll(logs, now); got != then.want {
-			t.Errorf("after %+v: got %q, want %q", then, got, then.want)
-		}
-	}
-}

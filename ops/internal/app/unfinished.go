@@ -8,6 +8,7 @@ import (
 
 	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/machines/roll/record"
 	"weir/provision/certificate"
 	"weir/provision/inventory"
 	"weir/provision/kafka/procedure"
@@ -17,8 +18,8 @@ import (
 	"weir/provision/timeout"
 )
 
-// checkpointTimeout bounds the search for the checkpoint of a quorum recovery. It allows for an SSH handshake with
-// a busy machine, and ends before ops status gives up on an unresponsive one.
+// checkpointTimeout bounds the search for the checkpoint of a quorum recovery or the record of a rolling restart.
+// It allows for an SSH handshake with a busy machine, and ends before ops status gives up on an unresponsive one.
 const checkpointTimeout = 5 * time.Second
 
 // RecordedFacts collects the facts about unfinished procedures from the stack's state and the run logs. It does not
@@ -40,7 +41,6 @@ func (a *App) RecordedFacts(c inventory.Cluster) procedure.Facts {
 	} else if f.Update != nil && !saved.RepairStarted().IsZero() {
 		f.Update.Repair = true
 	}
-	f.Roll = interruptedRoll(logs, a.Console.Now())
 	if r := saved.CARotation(c, ""); r != nil {
 		f.Rotation = &procedure.Rotation{Next: r.Next}
 		f.Rotation.Completed = max(0, slices.Index([]certificate.Phase{certificate.Trusted, certificate.Reissued, certificate.Dropped}, r.Phase))
@@ -51,14 +51,30 @@ func (a *App) RecordedFacts(c inventory.Cluster) procedure.Facts {
 	return f
 }
 
-// interruptedRoll returns the command that resumes the last rolling restart, or "" if that has finished, is running or is too old.
-func interruptedRoll(logs runlog.Dir, now time.Time) string {
-	runs, _ := logs.Runs() // without logs, nothing can be resumed
-	i := slices.IndexFunc(runs, func(r runlog.Run) bool { return len(r.Rolls) > 0 })
-	if i < 0 || runs[i].Outcome == runlog.Done || runs[i].Outcome == runlog.Running || now.Sub(runs[i].Rolls[0].Since) > runlog.Resumable {
-		return ""
+// Rolls returns the record of the cluster's unfinished rolling restarts.
+func (a *App) Rolls(s *connection.Session) record.Store {
+	store := record.Store{Cluster: s.Cluster.Name, Run: s.Run, Now: a.Console.Now}
+	for _, m := range s.Cluster.Machines {
+		store.Machines = append(store.Machines, m.Name)
 	}
-	return runs[i].Rolls[0].Resume
+	if logs, _, err := a.RunLogs(); err == nil {
+		store.Logged, _ = logs.Runs() // ops runs reports problems with the logs
+	}
+	return store
+}
+
+// InterruptedRoll returns the command that resumes the last unfinished rolling restart, or "". It ignores one
+// that is running on this host.
+func (a *App) InterruptedRoll(ctx context.Context, s *connection.Session) string {
+	ctx, cancel := timeout.Limit(ctx, checkpointTimeout)
+	defer cancel()
+	store := a.Rolls(s)
+	for _, r := range store.Read(ctx).Rolls {
+		if !slices.ContainsFunc(store.Logged, func(run runlog.Run) bool { return run.ID == r.Run && run.Outcome == runlog.Running }) {
+			return r.Resume
+		}
+	}
+	return ""
 }
 
 // Unfinished observes the unfinished procedures of a session's cluster.
@@ -80,10 +96,12 @@ func QueryFacts(ctx context.Context, s *connection.Session, f *procedure.Facts) 
 // UnfinishedWith is like Unfinished, for a caller that queries the cluster itself. It inspects the machines while
 // query runs.
 func (a *App) UnfinishedWith(ctx context.Context, s *connection.Session, query func(*procedure.Facts)) procedure.Observation {
-	resume := make(chan string, 1)
+	resume, roll := make(chan string, 1), make(chan string, 1)
+	go func() { roll <- a.InterruptedRoll(ctx, s) }()
 	go func() { resume <- interruptedRecovery(ctx, s) }()
 	f := a.RecordedFacts(s.Cluster)
 	query(&f)
+	f.Roll = <-roll
 	if command := <-resume; command != "" && a.RunInProgress("reassign", "balance") == "" {
 		f.Recovery = command
 	}

@@ -99,6 +99,8 @@ const doctorGrace = 3 * time.Second
 // diagnoseCluster runs the read-only checks of ops verify, and lists the causes of their findings before the rest.
 func (a commands) diagnoseCluster(ctx context.Context, r *doctor.Report, s *connection.Session, changing bool) {
 	facts := a.RecordedFacts(s.Cluster) // LostQuorum reports an unfinished recovery
+	roll := make(chan string, 1)
+	go func() { roll <- a.InterruptedRoll(ctx, s) }()
 	options := verify.Options{}.With(facts)
 	if options.Updating {
 		r.RequireUpdate()
@@ -119,6 +121,7 @@ func (a commands) diagnoseCluster(ctx context.Context, r *doctor.Report, s *conn
 	r.Partitions(found)
 	r.Maintenance(found.Kafka)
 	found.AddFacts(&facts)
+	facts.Roll = <-roll
 	r.Unfinished(procedure.Observe(facts))
 	r.Remaining(checks, found.Health)
 }

@@ -127,7 +127,7 @@ func (a commands) confirmFree(name string, plan reclaim.Plan, consent *app.Conse
 func (a commands) runFree(ctx context.Context, b reclaim.Broker, plan reclaim.Plan, log *runlog.Log) error {
 	progress := a.Console.NewProgress()
 	defer progress.StartHeartbeat("checking the replicas")()
-	err := b.Run(ctx, plan, observe(progress, nil, log, ""))
+	err := b.Run(ctx, plan, observe(progress, nil, log))
 	for _, failed := range runlog.Failures(err) {
 		log.Write(runlog.Entry{Failure: &failed})
 	}

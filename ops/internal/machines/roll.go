@@ -6,8 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -16,6 +19,7 @@ import (
 	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/machines/roll"
+	"weir/ops/internal/machines/roll/record"
 	"weir/ops/internal/ui"
 	"weir/ops/internal/ui/table"
 	"weir/provision/fleet"
@@ -50,10 +54,11 @@ coordinators must respond. Brokers that are down are restarted first, and the ac
 
 Brokers restart one at a time. If the last ops up applied kafka.maxConcurrentRestarts, up to that
 many restart together, provided that they are in the same rack, share no partition and host no voter.
+kafka.minHealthySeconds, kafka.beforeRestart and kafka.afterRestart also apply.
 
 If a broker does not recover, the rolling restart stops. To resume it, run the same command within
-24 hours: servers that were already restarted are skipped, unless you pass --no-resume. To review
-what was done, run ops runs show last.
+24 hours, on any workstation: servers that were already restarted are skipped, unless you pass
+--no-resume. To review what was done, run ops runs show last.
 
 With --controllers, dedicated controllers are also restarted, before the brokers. To restart only
 controllers, pass their node ids to --only, or their machine names if those machines have no broker.
@@ -151,10 +156,11 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 	if err != nil {
 		return err
 	}
-	earlier, err := logs.Runs()
-	if err != nil {
-		return err
+	f.Stack, f.Dir = name, filepath.Dir(a.Inventory)
+	if p, err := a.Project(); err == nil && a.Inventory == "" {
+		f.Dir = p.Root
 	}
+	var warned sync.Map // gates are polled repeatedly
 	var log *runlog.Log // set once the run has started
 	var brokers *roll.Brokers
 	if f.Component == "" && !(f.Reboot && s.Cluster.Kafka == nil) {
@@ -163,8 +169,10 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 		}
 		brokers, err = roll.NewBrokers(s, f.underReplicated, func(machine string, found health.Findings) {
 			text := machine + ": " + found.Err().Error()
-			log.Write(runlog.Entry{Warning: text})
-			a.Console.Warn(text)
+			if _, again := warned.LoadOrStore(text, true); !again {
+				log.Write(runlog.Entry{Warning: text})
+				a.Console.Warn(text)
+			}
 		})
 		if err != nil {
 			return err
@@ -187,6 +195,7 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 			})
 		}
 	}
+	earlier := roll.History{Record: a.Rolls(s).Read(ctx), UpdatedSince: func(since time.Time) bool { return a.updatedSince(ctx, since) }}
 	plan, err := roll.Prepare(ctx, s, brokers, f.Options, earlier, a.Console.Now())
 	var rejected roll.Rejected
 	if errors.As(err, &rejected) {
@@ -224,6 +233,14 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 		return a.WithReceipt(ctx, s.Cluster.Kafka, brokers.Admin, nil, log, a.Println, func(w *probe.Probe) error {
 			return a.runRoll(ctx, s, plan, f, w, log)
 		})
+	})
+}
+
+// updatedSince reports whether any operator has begun and completed an update since a time.
+func (a commands) updatedSince(ctx context.Context, since time.Time) bool {
+	runs, _ := a.Runs(ctx) // without them, the plan says that nothing is left to restart
+	return slices.ContainsFunc(runs, func(r runlog.Run) bool {
+		return r.Outcome == runlog.Done && strings.HasPrefix(r.Command, "up") && r.Started.After(since)
 	})
 }
 
@@ -295,7 +312,24 @@ func (a commands) runRoll(ctx context.Context, s *connection.Session, plan roll.
 	if plan.Reboots() {
 		done = phrase.Count(plan.Restarts(), "machine") + " rebooted"
 	}
-	err := roll.Run(ctx, &fleet.Fleet{Pool: pool, Holder: runlog.Begin{}.WithCurrentProcess().Holder()}, s, plan, f.Options, observe(progress, w, log, f.resumeCommand()))
+	var begun []record.Roll
+	save := func(write func(context.Context, []record.Roll) error) {
+		if err := write(ctx, begun); err != nil { // this workstation can still rely on its run log
+			log.Write(runlog.Entry{Warning: err.Error()})
+			a.Console.Warn(err.Error())
+		}
+	}
+	observers := observe(progress, w, log)
+	observers.Locked = func() { save(a.Rolls(s).Begin) }
+	observers.Started = func(r runlog.Roll) {
+		r.Resume = f.resumeCommand()
+		log.Write(runlog.Entry{Roll: &r})
+		begun = append(begun, record.Roll{Roll: r, Run: log.ID()})
+	}
+	err := roll.Run(ctx, &fleet.Fleet{Pool: pool, Holder: runlog.Begin{}.WithCurrentProcess().Holder()}, s, plan, f.Options, observers)
+	if err == nil && len(begun) > 0 {
+		save(a.Rolls(s).Finish)
+	}
 	for _, failed := range runlog.Failures(err) {
 		log.Write(runlog.Entry{Failure: &failed})
 	}
@@ -311,7 +345,7 @@ func (a commands) runRoll(ctx context.Context, s *connection.Session, plan roll.
 }
 
 // observe returns observers that print and log the steps of a rolling restart.
-func observe(progress *ui.Progress, w fleet.Canary, log *runlog.Log, resume string) roll.Observers {
+func observe(progress *ui.Progress, w fleet.Canary, log *runlog.Log) roll.Observers {
 	gates, logStep := runlog.Gates(log.Write), app.LogSteps(log)
 	showWith := func(show func(who, what string)) func(machine, text string) {
 		return func(machine, text string) { show(cmp.Or(machine, "cluster"), table.Clean(text)) }
@@ -319,10 +353,6 @@ func observe(progress *ui.Progress, w fleet.Canary, log *runlog.Log, resume stri
 	display := rollout.Display(showWith(progress.RecordActivity), showWith(progress.Step))
 	return roll.Observers{
 		Canary: w,
-		Started: func(r runlog.Roll) {
-			r.Resume = resume
-			log.Write(runlog.Entry{Roll: &r})
-		},
 		Step: func(e machine.Event) {
 			logStep(e)
 			progress.Step(e.Machine, e.Step.String())

@@ -41,6 +41,8 @@ type stackFile struct {
 	// These keys have their defaults if they are 0. replicas declares declaredTopic.
 	port, cleanerThreads, ensembleSize, replicas int
 	rebuildThrottle                              string
+	// hookDir, if set, declares a healthy period and both hooks; see [stackFile.addPacing].
+	hookDir string
 	// successors maps each replaced machine to its replacement.
 	successors map[int]int
 }
@@ -112,6 +114,7 @@ func (f stackFile) String() string {
 	if f.rebuildThrottle != "" {
 		kafka["rebuildThrottle"] = f.rebuildThrottle
 	}
+	f.addPacing(kafka)
 	if f.adopt {
 		kafka["adopt"] = true
 	}

@@ -28,8 +28,41 @@ type Receipt struct {
 	Partitions int `json:"partitions"`
 	// Pause is the longest time that one record took to be acknowledged.
 	Pause Pause `json:"pause"`
+	// Latency is the 99th percentile of the time that a record took to be acknowledged. It is omitted in receipts of earlier versions.
+	Latency Latency `json:"p99Latency,omitzero"`
 	// Unread explains why some records could not be read at the end. It is empty if the read completed.
 	Unread string `json:"unread,omitempty"`
+}
+
+// Latency compares the 99th percentile of the time from a record's first send until its acknowledgement.
+type Latency struct {
+	// BeforeSeconds is measured just before the first restart. It is omitted if no record was acknowledged then.
+	BeforeSeconds float64 `json:"beforeSeconds,omitempty"`
+	// DuringSeconds covers all later records.
+	DuringSeconds float64 `json:"duringSeconds,omitempty"`
+}
+
+// P99 returns the nearest-rank 99th percentile in seconds, rounded up to a microsecond, or 0 without samples. It sorts them.
+func P99(samples []time.Duration) float64 {
+	if len(samples) == 0 {
+		return 0
+	}
+	slices.Sort(samples)
+	return float64((samples[(len(samples)*99+99)/100-1] + time.Microsecond - 1).Microseconds()) / 1e6
+}
+
+func (l Latency) String() string {
+	var parts []string
+	add := func(seconds float64, when string) {
+		if ms := seconds * 1000; ms >= 10 {
+			parts = append(parts, fmt.Sprintf("%.0f ms %s", ms, when))
+		} else if ms > 0 {
+			parts = append(parts, fmt.Sprintf("%.1f ms %s", ms, when))
+		}
+	}
+	add(l.BeforeSeconds, "before")
+	add(l.DuringSeconds, "during")
+	return "p99 latency " + strings.Join(parts, " and ")
 }
 
 // Pause is a period in which a partition accepted no record.
@@ -65,7 +98,11 @@ func (r Receipt) String() string {
 	if r.Doubled > 0 {
 		parts = append(parts, fmt.Sprintf("%d duplicated by retries", r.Doubled))
 	}
-	return strings.Join(append(parts, r.Pause.String()), ", ")
+	parts = append(parts, r.Pause.String())
+	if r.Latency != (Latency{}) {
+		parts = append(parts, r.Latency.String())
+	}
+	return strings.Join(parts, ", ")
 }
 
 func (p Pause) String() string {

@@ -35,7 +35,7 @@ const (
 	offsetsTopic = "__consumer_offsets"
 )
 
-// RestoreLeaders runs preferred elections for the brokers that are in sync, except for those that stop next. It returns nil
+// RestoreLeaders runs preferred elections for the brokers that are in sync, unless they stop next. It returns nil
 // once they lead their partitions and the group coordinators respond. The error is permanent if an election keeps failing.
 func (r Roll) RestoreLeaders(ctx context.Context, stopping []string) error {
 	var v cluster.View

@@ -228,7 +228,7 @@ func (r Roll) OrderBy(v cluster.View, pending []string, last string, follows fun
 	slices.SortStableFunc(known, func(a, b string) int {
 		return cmp.Or(cmp.Compare(up(a), up(b)), cmp.Compare(lastRack(a), lastRack(b)), strings.Compare(rack(a), rack(b)))
 	})
-	return rollout.Arrange(known, func(machine string) (rollout.Priority, string) {
+	turns := rollout.Arrange(known, func(machine string) (rollout.Priority, string) {
 		id, _ := r.ID(machine)
 		switch _, registered := v.Brokers[id]; {
 		case !r.Declares(machine):
@@ -241,7 +241,11 @@ func (r Roll) OrderBy(v cluster.View, pending []string, last string, follows fun
 			return rollout.Last, last
 		}
 		return rollout.Between, ""
-	}), nil
+	})
+	for i, t := range turns {
+		turns[i].Down = up(t.Machine) == 0
+	}
+	return turns, nil
 }
 
 // StalledFirst moves a stalled leader to the front of the restart order.

@@ -35,7 +35,7 @@ func TestOrderBy_UnregisteredFirstAndControllerLast(t *testing.T) {
 		{"ties are ordered by name", kafkatest.View(), []string{"m3", "m1"}, []rollout.Turn{{Machine: "m1"}, {Machine: "m3"}}},
 		{"the controller goes last", kafkatest.View(), []string{"m2", "m3"}, []rollout.Turn{{Machine: "m3"}, controller}},
 		{"only the controller is pending", kafkatest.View(), []string{"m2"}, []rollout.Turn{controller}},
-		{"a missing broker goes first", without(3), []string{"m1", "m2", "m3"}, []rollout.Turn{{Machine: "m3", Why: "its broker is not registered", First: true}, {Machine: "m1"}, controller}},
+		{"a missing broker goes first", without(3), []string{"m1", "m2", "m3"}, []rollout.Turn{{Machine: "m3", Why: "its broker is not registered", First: true, Down: true}, {Machine: "m1"}, controller}},
 		{"one rack follows another", inRacks("b", "a", "b"), []string{"m1", "m2", "m3"}, []rollout.Turn{{Machine: "m1"}, {Machine: "m3"}, controller}},
 		{"the rack of the controller is the last", inRacks("a", "a", "b"), []string{"m1", "m2", "m3"}, []rollout.Turn{{Machine: "m3"}, {Machine: "m1"}, controller}},
 		{"a missing broker that is not pending is skipped", without(3), []string{"m1", "m2"}, []rollout.Turn{{Machine: "m1"}, controller}},

@@ -45,6 +45,10 @@ func (Component) Changes() config.Changes {
 		"Override.config":             {How: config.Rolls, Note: "settings that Kafka can update dynamically are applied without a restart"},
 		"Kafka.maxConcurrentRestarts": {How: config.Live, Note: "the new value already applies to the restarts of the same `ops up`"},
 		"Kafka.rebuildThrottle":       {How: config.Live, Note: "a new rate also applies to an interrupted rebuild"},
+		"Kafka.minHealthySeconds":     {How: config.Live, Note: "the new value already applies to the restarts of the same `ops up`"},
+		"Kafka.beforeRestart":         {How: config.Live, Note: "the command runs with the credentials of whoever restarts brokers, beginning with the same `ops up`"},
+		"Kafka.afterRestart":          {How: config.Live, Note: "the command runs with the credentials of whoever restarts brokers, beginning with the same `ops up`"},
+		"Kafka.hookTimeoutSeconds":    {How: config.Live},
 		"Kafka.logLevels":             {How: config.Live, Note: "Kafka 0.8.2.1 needs a rolling restart"},
 		"Kafka.adopt":                 {How: config.Live},
 		"Kafka.deleteData":            {How: config.Live},
@@ -60,5 +64,6 @@ func (Component) Changes() config.Changes {
 		WithRisk(config.Access, "Kafka.tls", "Kafka.security", "Kafka.listeners", "Kafka.externalListeners", "Kafka.bind", "Kafka.secrets", "Kafka.plugins", "Kafka.release",
 			"Kafka.version", "Kafka.port", "Kafka.user", "Kafka.configDir").
 		WithRisk(config.Harmless, "Kafka.heap", "Kafka.controllerHeap", "Kafka.overrides", "Override.machines", "Override.heap", "Kafka.logLevels",
-			"Kafka.shutdownTimeoutSeconds", "Kafka.maxConcurrentRestarts", "Kafka.rebuildThrottle", "Kafka.receipt", "Kafka.balance", "Kafka.balanceTraffic", "Kafka.diskReserve")
+			"Kafka.shutdownTimeoutSeconds", "Kafka.maxConcurrentRestarts", "Kafka.rebuildThrottle", "Kafka.receipt", "Kafka.balance", "Kafka.balanceTraffic", "Kafka.diskReserve",
+			"Kafka.minHealthySeconds", "Kafka.hookTimeoutSeconds")
 }

@@ -92,6 +92,10 @@ func Inventory(c config.Config) *inventory.Kafka {
 		inv.MaxConcurrentRestarts = spec.MaxConcurrentRestarts
 	}
 	inv.DiskReserveBytes = spec.ReserveBytes()
+	inv.MinHealthySeconds, inv.BeforeRestart, inv.AfterRestart = spec.MinHealthySeconds, spec.BeforeRestart, spec.AfterRestart
+	if spec.BeforeRestart+spec.AfterRestart != "" {
+		inv.HookTimeoutSeconds = spec.HookTimeoutSeconds
+	}
 	if c.Kafka.Receipt != nil && !*c.Kafka.Receipt {
 		inv.NoReceipt = true
 	}

@@ -28,6 +28,8 @@ type Guarded struct {
 	Guard fleet.Guard
 	// Probe sends canary traffic to the cluster during the change. It is nil if the cluster cannot be probed.
 	Probe *probe.Probe
+	// Pacing applies to each restart.
+	Pacing fleet.Pacing
 	// Expiries lists the records that the change expires.
 	Expiries []expiry.Expiry
 	// Notes, if not nil, returns the remarks that accompany a plan, or "".

@@ -32,6 +32,8 @@ type previewContext struct {
 	known map[string]Shown
 	// guard determines the restart order. It is nil if the machines are independent of each other.
 	guard func(context.Context) (Guarded, error)
+	// pacing is a copy of [Guarded.Pacing].
+	pacing fleet.Pacing
 	// leaving holds the machines that the component is being removed from, and had the machines it was
 	// installed on.
 	leaving map[string]fleet.DepartingMachine
@@ -60,6 +62,7 @@ func (e *Env) preview(ctx context.Context, ts Targets, software *Software, x pre
 		a.Plan(runlog.Plan{Unknown: g.Prerequisite.String()})
 		return nil
 	}
+	x.pacing = g.Pacing
 	plan, err := e.plan(ctx, ts, x, g.Guard)
 	if a.WantsScripts() {
 		err = errors.Join(err, plan.Script(ctx, e.Fleet.Holder, e.packs(software)))
@@ -117,6 +120,7 @@ func (x previewContext) arrange(ctx context.Context, plan *fleet.Plan, g fleet.G
 	}
 	refused := plan.Arrange(ctx, g)
 	if len(plan.Order.OneByOne) > 0 {
+		plan.Order.Gates = x.pacing.Describe(plan.Order.Gates)
 		p.GetLogger(ctx).Info(orderText(plan.Order))
 	}
 	return refused
@@ -136,7 +140,12 @@ func orderText(o fleet.Order) string {
 	if o.Unknown != "" {
 		text += "; the final order is not known yet: " + o.Unknown
 	}
-	return text + "; check before each restart: " + o.Gates.Before + "; check after each restart: " + o.Gates.After
+	text += "; check before each restart: " + o.Gates.Before + "; check after each restart: " + o.Gates.After
+	pacing := rollout.Conditions{MinHealthySeconds: o.Gates.MinHealthySeconds, BeforeHook: o.Gates.BeforeHook, AfterHook: o.Gates.AfterHook}
+	for _, line := range pacing.Lines(strings.TrimSpace) {
+		text += "; " + strings.Join(strings.Fields(line), " ")
+	}
+	return text
 }
 
 // missingTimeout limits the wait for a machine that may be missing. It can be short, because local containers

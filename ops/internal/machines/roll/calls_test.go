@@ -71,7 +71,7 @@ func TestGates_Calls(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s, brokers := fakeBrokers(t, c.cluster)
-			p, err := Prepare(t.Context(), s, brokers, c.options, nil, time.Now())
+			p, err := Prepare(t.Context(), s, brokers, c.options, History{}, time.Now())
 			if err != nil {
 				t.Fatal(err)
 			}

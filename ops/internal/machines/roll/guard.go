@@ -11,6 +11,7 @@ import (
 	"weir/ops/internal/connection"
 	"weir/provision/fleet"
 	"weir/provision/health"
+	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/procedure"
 	"weir/provision/kafka/rolling"
@@ -44,6 +45,20 @@ func NewBrokers(s *connection.Session, allowUnderReplicated bool, warn func(mach
 		gates.Mode, gates.Controllers = rolling.FixedControllers, k.Controllers.Members
 	}
 	return &Brokers{gates, s}, nil
+}
+
+// pacing returns the healthy period and the hooks that the last update has applied.
+func pacing(c inventory.Cluster, o Options) fleet.Pacing {
+	k, brokers := c.Kafka, map[string]rolling.PacedBroker{}
+	for _, m := range c.Machines {
+		if id, hasBroker := k.Brokers[m.Name]; hasBroker {
+			brokers[m.Name] = rolling.PacedBroker{ID: id, Address: m.Address, Host: m.Host}
+		}
+	}
+	return rolling.Pacing{
+		MinHealthySeconds: k.MinHealthySeconds, HookTimeoutSeconds: k.HookTimeoutSeconds,
+		BeforeRestart: k.BeforeRestart, AfterRestart: k.AfterRestart, Stack: o.Stack, Dir: o.Dir,
+	}.For(brokers)
 }
 
 // Close closes the admin connections.

@@ -10,6 +10,7 @@ import (
 
 	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/status"
+	"weir/ops/internal/machines/roll/record"
 	"weir/provision/fleet"
 	"weir/provision/hint"
 	"weir/provision/kafka/procedure"
@@ -46,6 +47,15 @@ type Options struct {
 	Reason string
 	// Timeout is the same as in [fleet.Restart].
 	Timeout time.Duration
+	// Stack and Dir are the stack's name and the project directory, for the hooks.
+	Stack, Dir string
+}
+
+// History describes the earlier runs.
+type History struct {
+	record.Record
+	// UpdatedSince reports whether an update has begun and succeeded since a time.
+	UpdatedSince func(time.Time) bool
 }
 
 // Part is the rolling restart of one component.
@@ -64,8 +74,9 @@ type Part struct {
 	// Hindrance explains why the rolling restart cannot start now.
 	Hindrance string `json:"hindrance,omitempty"`
 
-	guard fleet.Restarter
-	began runlog.Roll
+	guard  fleet.Restarter
+	pacing fleet.Pacing
+	began  runlog.Roll
 	// locked lists the machines to lock against other runs for the duration.
 	locked []string
 	// unreachable lists the machines that an interrupted run may have left booting.
@@ -172,9 +183,8 @@ func (p *Plan) Consult(o procedure.Observation) {
 // Rejected wraps an error caused by invalid options. Nothing was changed.
 type Rejected struct{ error }
 
-// Prepare inspects the machines and returns the plan for a rolling restart. earlier holds the logged runs,
-// newest first, and now is the current time.
-func Prepare(ctx context.Context, s *connection.Session, brokers *Brokers, o Options, earlier []runlog.Run, now time.Time) (Plan, error) {
+// Prepare inspects the machines and returns the plan for a rolling restart. now is the current time.
+func Prepare(ctx context.Context, s *connection.Session, brokers *Brokers, o Options, earlier History, now time.Time) (Plan, error) {
 	wanted, err := choose(s, o)
 	if err != nil {
 		return Plan{}, Rejected{err}
@@ -207,7 +217,8 @@ func Prepare(ctx context.Context, s *connection.Session, brokers *Brokers, o Opt
 		part.Gates = part.guard.Conditions()
 		hasBrokers := brokers != nil && (component == Kafka || component == Machines)
 		if hasBrokers {
-			part.MaxConcurrentRestarts = brokers.Batching.Max
+			part.MaxConcurrentRestarts, part.pacing = brokers.Batching.Max, pacing(s.Cluster, o)
+			part.Gates = part.pacing.Describe(part.Gates)
 		}
 		if err := p.inspect(ctx, s, &part, all, o, earlier, now); err != nil {
 			return p, err
@@ -224,7 +235,7 @@ func Prepare(ctx context.Context, s *connection.Session, brokers *Brokers, o Opt
 }
 
 // inspect fills in part from the current state of the machines.
-func (p *Plan) inspect(ctx context.Context, s *connection.Session, part *Part, all []string, o Options, earlier []runlog.Run, now time.Time) error {
+func (p *Plan) inspect(ctx context.Context, s *connection.Session, part *Part, all []string, o Options, earlier History, now time.Time) error {
 	var seen map[string]observation
 	if o.Reboot {
 		seen = inspectBoots(ctx, s, all)
@@ -252,16 +263,13 @@ func (p *Plan) inspect(ctx context.Context, s *connection.Session, part *Part, a
 			p.Warnings = append(p.Warnings, fmt.Sprintf("machine %s is this host, so rebooting it will interrupt this command; rerun the command afterwards to resume", m))
 		}
 	}
-	run, roll, superseded := unfinished(earlier, part.began, now)
-	if left, _ := split(roll.Began, begun); len(left) > 0 {
-		superseded = false
-	}
-	resumes := run != "" && !superseded && !o.StartOver
+	roll, resumes := earlier.resumable(part.began, begun)
+	resumes = resumes && !o.StartOver
 	if err := errors.Join(inspectErrs...); err != nil && !(o.Reboot && resumes) {
 		return fleet.ExplainUnreachable(fmt.Errorf("nothing was restarted: %w", err))
 	}
 	if resumes {
-		p.Resumes, part.began.Since, part.began.Began = run, roll.Since, roll.Began
+		p.Resumes, part.began.Since, part.began.Began = roll.Run, roll.Since, roll.Began
 	} else {
 		part.began.Began = map[string]string{}
 		for m, seen := range begun {
@@ -295,31 +303,21 @@ func (p *Plan) inspect(ctx context.Context, s *connection.Session, part *Part, a
 	return nil
 }
 
-// unfinished returns the latest rolling restart of the same machines if it is recent and did not finish.
-// superseded is true if an up has completed since then; if that left nothing to restart, the user wants a new
-// rolling restart.
-func unfinished(earlier []runlog.Run, want runlog.Roll, now time.Time) (run string, roll runlog.Roll, superseded bool) {
-	for _, r := range earlier {
-		superseded = superseded || r.Outcome == runlog.Done && strings.HasPrefix(r.Command, "up")
-		for _, roll := range r.Rolls {
-			if roll.Component != want.Component || !slices.Equal(roll.Wanted, want.Wanted) {
-				continue
-			}
-			ended := r.Outcome == runlog.Done || r.Outcome == runlog.Running
-			if ended || now.Sub(roll.Since) > runlog.Resumable {
-				return "", runlog.Roll{}, false
-			}
-			return r.ID, roll, superseded
-		}
-	}
-	return "", runlog.Roll{}, false
+// resumable returns the unfinished rolling restart of the same machines. If an update has completed since and left nothing
+// to restart, the user wants a new one.
+func (h History) resumable(want runlog.Roll, now map[string]observation) (record.Roll, bool) {
+	roll, found := h.Find(want)
+	left, _ := split(roll.Began, now)
+	return roll, found && (len(left) > 0 || !h.UpdatedSince(roll.Since))
 }
 
 // Observers receive progress events. None of them may be nil.
 type Observers struct {
 	Started func(runlog.Roll)
-	Step    func(machine.Event)
-	Gate    func(rollout.Event)
+	// Locked is called after Started has been called for every part, once no other run can change the first part's machines.
+	Locked func()
+	Step   func(machine.Event)
+	Gate   func(rollout.Event)
 	// Canary sends canary traffic to the cluster during the run.
 	Canary fleet.Canary
 }
@@ -335,7 +333,7 @@ func Run(ctx context.Context, f *fleet.Fleet, s *connection.Session, p Plan, o O
 	for _, part := range p.Parts { // log all parts before the first restart, because the run may be killed at any time
 		observers.Started(part.began)
 	}
-	for _, part := range p.Parts {
+	for i, part := range p.Parts {
 		hosts, err := hostsOf(s, slices.Concat(part.locked, part.unreachable))
 		if err != nil {
 			return err
@@ -345,8 +343,11 @@ func Run(ctx context.Context, f *fleet.Fleet, s *connection.Session, p Plan, o O
 			return err
 		}
 		r := fleet.Restart{
-			Unit: part.Unit, Pending: part.pending(), Guard: part.guard, Unlocked: unlocked,
+			Unit: part.Unit, Pending: part.pending(), Guard: part.guard, Pacing: part.pacing, Unlocked: unlocked,
 			Timeout: o.Timeout, Canary: observers.Canary, Step: observers.Step, Gate: observers.Gate,
+		}
+		if i == 0 {
+			r.OnStart = observers.Locked
 		}
 		if part.Component == Machines {
 			r.Reboots = &fleet.Reboots{Since: part.began.Began, Unreachable: part.unreachable, Start: starter(s)}

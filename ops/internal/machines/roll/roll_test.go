@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"weir/ops/internal/connection"
+	"weir/ops/internal/machines/roll/record"
 	"weir/ops/internal/ui/table"
 	"weir/provision/fleet"
 	"weir/provision/inventory"
@@ -80,33 +81,20 @@ func TestSplit_PendingAndDone(t *testing.T) {
 	}
 }
 
-func TestUnfinished_SelectsRunToResume(t *testing.T) {
-	now := time.Date(2026, 1, 2, 12, 0, 0, 0, time.UTC)
-	all := []string{"a", "b"}
-	run := func(id string, outcome runlog.Outcome, since time.Duration, wanted ...string) runlog.Run {
-		return runlog.Run{ID: id, Outcome: outcome, Rolls: []runlog.Roll{{Component: Kafka, Wanted: wanted, Since: now.Add(-since)}}}
-	}
+func TestResumable_UnlessUpdateLeftNothingToRestart(t *testing.T) {
+	began := runlog.Roll{Component: Kafka, Wanted: []string{"a"}, Began: map[string]string{"a": "old"}}
 	for _, c := range []struct {
-		name       string
-		runs       []runlog.Run
-		want       string
-		superseded bool
-	}{
-		{"no rolling restart", []runlog.Run{{ID: "up", Outcome: runlog.Failed}}, "", false},
-		{"failed", []runlog.Run{run("r", runlog.Failed, time.Hour, all...)}, "r", false},
-		{"killed, with a later run", []runlog.Run{{ID: "up"}, run("r", runlog.CutOff, time.Hour, all...)}, "r", false},
-		{"interrupted", []runlog.Run{run("r", runlog.Interrupted, time.Hour, all...)}, "r", false},
-		{"failed, then superseded by ops up", []runlog.Run{{ID: "up", Begin: runlog.Begin{Command: "up --yes"}, Outcome: runlog.Done}, run("r", runlog.Failed, time.Hour, all...)}, "r", true},
-		{"completed later", []runlog.Run{run("s", runlog.Done, time.Hour, all...), run("r", runlog.Failed, time.Hour, all...)}, "", false},
-		{"different machines", []runlog.Run{run("r", runlog.Failed, time.Hour, "a")}, "", false},
-		{"older than a day", []runlog.Run{run("r", runlog.Failed, 25*time.Hour, all...)}, "", false},
-		{"still running", []runlog.Run{run("r", runlog.Running, time.Hour, all...)}, "", false},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			if got, _, superseded := unfinished(c.runs, runlog.Roll{Component: Kafka, Wanted: all}, now); got != c.want || superseded != c.superseded {
-				t.Errorf("got %q, %t, want %q, %t", got, superseded, c.want, c.superseded)
-			}
-		})
+		invocation    string
+		updated, want bool
+	}{{"old", false, true}, {"old", true, true}, {"new", false, true}, {"new", true, false}} {
+		h := History{record.Record{Rolls: []record.Roll{{Roll: began}}}, func(time.Time) bool { return c.updated }}
+		now := map[string]observation{"a": {Process: Process{Invocation: c.invocation, Active: "active", Sub: "running"}}}
+		if _, got := h.resumable(began, now); got != c.want {
+			t.Errorf("%+v: got %t", c, got)
+		}
+		if _, got := h.resumable(runlog.Roll{Component: Kafka, Wanted: []string{"a", "b"}}, now); got {
+			t.Errorf("%+v: resumes a rolling restart of other machines", c)
+		}
 	}
 }
 

@@ -28,6 +28,7 @@ type machine struct {
 	// dirs holds the formatted log directories by path.
 	dirs map[string]*logDir
 	disks
+	restartRecords
 	// memberEpoch is the currentEpoch of the ZooKeeper member, or 0 if it has no data.
 	memberEpoch int
 	// reboots is part of the boot ID.

@@ -60,6 +60,12 @@ var (
 		journal.Step:                                script.succeed,
 		"record the time of the recovery":           script.succeed,
 		"upload the run history":                    script.succeed,
+		"read the run history":                      script.succeed,
+		"read the record of rolling restarts":       script.readRollRecord,
+		"write the record of rolling restarts":      script.writeRollRecord,
+		"create the hook marker":                    script.createHookMarker,
+		"read the hook marker":                      script.readHookMarker,
+		"remove the hook marker":                    script.removeHookMarker,
 		// These print nothing for valid files, and without clients.
 		"try": script.succeed, "validating the new files": script.succeed, "list client connections": script.succeed,
 		"read the topic ids": script.succeed, "measuring log recovery": script.succeed, "build the Java class data sharing archive": script.succeed,

@@ -46,6 +46,9 @@ func sections(s stack.Summary) (all []section) {
 func serviceLines(s stack.Summary) (lines []string) {
 	for _, v := range s.Services {
 		lines = append(lines, fmt.Sprintf("%s %s on %s", v.Action, v.Unit, strings.Join(v.Machines, ", ")))
+		for _, step := range v.Pacing {
+			lines = append(lines, "  "+table.Clean(step))
+		}
 	}
 	return lines
 }

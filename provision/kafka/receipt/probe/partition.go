@@ -32,6 +32,8 @@ type lane struct {
 	mu      sync.Mutex
 	ledger  receipt.Ledger
 	longest receipt.Pause
+	// before and during hold the latencies of the acknowledged records, up to and since the end of begin.
+	before, during []time.Duration
 	// since is when the in-flight record was first sent, and failed is the error of its last attempt.
 	since  time.Time
 	failed error
@@ -75,7 +77,7 @@ func (l *lane) send(ctx context.Context) bool {
 			l.mu.Lock()
 			defer l.mu.Unlock()
 			l.ledger.Acknowledged(offset)
-			l.failed = nil
+			l.failed, l.during = nil, append(l.during, time.Since(began))
 			return true
 		}
 		l.set(began, err)
@@ -95,15 +97,27 @@ func (l *lane) set(since time.Time, failed error) {
 	}
 }
 
-// begin waits for the first record, whose latency does not count as a pause.
-func (l *lane) begin(ctx context.Context) error {
-	if err := l.awaitAck(ctx); err != nil {
+// begin waits for the first record, which is slower because of connection setup and is not measured. It then sends up to the
+// given number of records, to measure the latency before the change. None of them counts as a pause.
+func (l *lane) begin(ctx context.Context, records int) error {
+	err := l.awaitAck(ctx)
+	if err != nil {
 		return err
 	}
+	l.reset()
+	for end := time.Now().Add(baselineTimeout); records > 0 && err == nil && time.Now().Before(end); records-- {
+		err = l.awaitAck(ctx)
+	}
+	l.before = l.reset()
+	return err
+}
+
+// reset discards the measurements, and returns the latencies.
+func (l *lane) reset() (latencies []time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.longest = receipt.Pause{}
-	return nil
+	latencies, l.during, l.longest = l.during, nil, receipt.Pause{}
+	return latencies
 }
 
 // awaitAck waits until the partition acknowledges a record that is sent after the call.

@@ -34,6 +34,10 @@ const (
 	// beginTimeout and endTimeout limit how long the probe can delay the start and the end of a change.
 	beginTimeout = 20 * time.Second
 	endTimeout   = 30 * time.Second
+	// baselineRecords is the number of records that measure the latency before the change. With fewer than 100, the 99th
+	// percentile is the maximum. On a slow cluster, baselineTimeout ends the measurement earlier.
+	baselineRecords = 200
+	baselineTimeout = time.Second
 )
 
 // The names that receipts use for the step that changes a machine.
@@ -109,9 +113,8 @@ func (p *Probe) begin(ctx context.Context, machine string) error {
 		return errors.Join(err, p.remove(ctx, p.topic))
 	}
 	p.start(context.WithoutCancel(ctx), client)
-	// Wait for the first record, which is slower because of connection setup. Ignore failures, because the
-	// change may be what repairs the cluster.
-	_ = parallel.Each(p.lanes, func(l *lane) error { return l.begin(ctx) })
+	// Ignore failures, because the change may be what repairs the cluster.
+	_ = parallel.Each(p.lanes, func(l *lane) error { return l.begin(ctx, (baselineRecords+p.partitions-1)/p.partitions) })
 	return nil
 }
 
@@ -219,12 +222,15 @@ func (p *Probe) finish(ctx context.Context) (*receipt.Receipt, error) {
 	_ = p.client.Close() // all reads are done, so a close error is harmless
 	p.client = nil
 	var r receipt.Receipt
+	var before, during []time.Duration
 	for _, l := range p.lanes {
+		before, during = append(before, l.before...), append(during, l.during...)
 		r.Add(l.ledger.Tally())
 		if l.longest.Seconds > r.Pause.Seconds {
 			r.Pause = l.longest
 		}
 	}
+	r.Latency = receipt.Latency{BeforeSeconds: receipt.P99(before), DuringSeconds: receipt.P99(during)}
 	if lost, missing := errors.AsType[*LostError](err); missing {
 		return &r, lost
 	}

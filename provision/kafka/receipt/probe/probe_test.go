@@ -70,6 +70,26 @@ func TestHolds_DetectsLostRecords(t *testing.T) {
 	}
 }
 
+func TestProbe_SeparatesLatencyBeforeAndDuringChange(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k := startFakeBroker(t)
+		p := watch(t, k)
+		if err := p.lanes[0].begin(t.Context(), 30); err != nil || len(p.lanes[0].before) != 30 {
+			t.Fatalf("got %d latencies before the change and %v, want 30", len(p.lanes[0].before), err)
+		}
+		k.mu.Lock()
+		k.dropResponses = 1
+		k.mu.Unlock()
+		if err := p.Holds(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		r, err := p.finish(t.Context())
+		if err != nil || r.Latency.BeforeSeconds >= retryPause.Seconds() || r.Latency.DuringSeconds < retryPause.Seconds() {
+			t.Errorf("got %+v, %v, want the retry to count only during the change", r.Latency, err)
+		}
+	})
+}
+
 func TestProbe_AttributesStallToCurrentStep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := startFakeBroker(t)
