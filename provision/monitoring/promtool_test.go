@@ -364,10 +364,13 @@ func TestDashboard_CountsPairOnce(t *testing.T) {
 		{`weir_broker_up{instance="a"}`, "1"}, {`weir_broker_up{instance="b"}`, "1"}, {`weir_broker_up{instance="c"}`, "0"},
 		{`weir_partitions_offline`, "4"}, {`weir_partitions_under_replicated`, "5"}, {`weir_group_lag_seconds{group="g",topic="t"}`, "6"},
 		{`weir_disk_free_bytes{instance="a",directory="/1"}`, "1"}, {`weir_disk_size_bytes{instance="a",directory="/1"}`, "4"},
+		{`weir_broker_write_bytes_per_second{instance="a"}`, "7"}, {`weir_broker_read_bytes_per_second{instance="a"}`, "8"},
+		{`weir_topic_write_bytes_per_second{topic="t"}`, "9"},
 	})}
 	want := map[string]sample{
 		"online": {"{}", 2}, "declared": {"{}", 3}, "offline": {"{}", 4}, "under-replicated": {"{}", 5},
 		"Consumer lag by group": {`{group="g"}`, 6}, "Free disk space": {`{instance="a"}`, 0.25},
+		"Writes to leaders": {`{instance="a"}`, 7}, "Reads by groups (estimated)": {`{instance="a"}`, 8}, "Writes to the busiest topics": {`{topic="t"}`, 9},
 	}
 	for name, l := range dashboardLines(step) {
 		if strings.Contains(l.Expr, "weir_") && l.Expr != untilFull {
