@@ -166,7 +166,7 @@ func manualReverts(d plan.Document) (all []string) {
 		for _, m := range one.Machines {
 			for _, s := range m.Steps {
 				switch {
-				case s.Kind == "setting" || s.Kind == "log level":
+				case m.Machine != "" && (s.Kind == "setting" || s.Kind == "log level"): // the cluster's own steps end a rebuild
 					all = append(all, fmt.Sprintf("the repair reverts a manual change on %s: %s", m.Machine, s))
 				case one.Type == "User":
 					all = append(all, fmt.Sprintf("the repair reverts a manual change of a user: %s", s))

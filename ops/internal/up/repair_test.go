@@ -6,6 +6,7 @@ import (
 
 	"weir/ops/internal/up/plan"
 	"weir/provision/fleet"
+	"weir/provision/kafka/rebuild"
 	"weir/provision/machine"
 )
 
@@ -22,10 +23,15 @@ func TestManualReverts_NameEmergencyMeasuresAndDeletedTopics(t *testing.T) {
 		{plan.Resource{Type: "Topic"}, machine.Step{Action: machine.Create, Kind: "topic", Target: "orders"}, "topic orders was deleted"},
 		{plan.Resource{Type: "Topic", Note: "if the topic already exists, it will be adopted"}, machine.Step{Action: machine.Create, Kind: "topic", Target: "orders"}, ""},
 	} {
-		c.resource.Machines = []fleet.MachinePlan{{Plan: machine.Plan{Steps: []machine.Step{c.step}}}}
+		c.resource.Machines = []fleet.MachinePlan{{Plan: machine.Plan{Machine: "a", Steps: []machine.Step{c.step}}}}
 		got := strings.Join(manualReverts(plan.Document{Resources: []plan.Resource{c.resource}}), "\n")
 		if !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%s of a %s: got %q, want %q", c.step, c.resource.Type, got, c.want)
 		}
+	}
+	rebuilt := plan.Resource{Type: "Kafka"}
+	rebuilt.Machines = []fleet.MachinePlan{{Plan: machine.Plan{Steps: []machine.Step{rebuild.FinalStep(2)}}}}
+	if got := manualReverts(plan.Document{Resources: []plan.Resource{rebuilt}}); len(got) > 0 {
+		t.Errorf("the end of a rebuild: got %q, want no warning", got)
 	}
 }
