@@ -160,12 +160,22 @@ func (a commands) runTrim(ctx context.Context, s *connection.Session, plan trim.
 	return nil
 }
 
+const (
+	defaultSegmentBytes = 1 << 30
+	// minSegmentBytes leaves room for large batches, because Kafka rejects one that exceeds a segment.
+	minSegmentBytes = 16 << 20
+)
+
 // preventRefill returns the step that keeps the disks from filling again.
 func preventRefill(c inventory.Cluster, r trim.Request) string {
-	const prefix, suffix = "no setting was changed, so the disks will fill again; enlarge them, or ", " (" + trim.Manual + ")"
+	const prefix, manual = "no setting was changed, so the disks will fill again; enlarge them, or ", " (" + trim.Manual + ")"
+	suffix := manual
+	if segment := max(r.Keep/4, minSegmentBytes); segment < defaultSegmentBytes {
+		suffix = fmt.Sprintf("; retention deletes only whole segments, so also lower segment.bytes to %d%s", segment, manual)
+	}
 	switch {
 	case r.Topic == "":
-		return prefix + "reduce the retention of a large topic" + suffix
+		return prefix + "reduce the retention of a large topic" + manual
 	case slices.ContainsFunc(c.Topics, func(t inventory.Topic) bool { return t.Name == r.Topic }):
 		return fmt.Sprintf("%sset retention.bytes: %d for topic %s in the stack file and run `ops up`%s", prefix, r.Keep, r.Topic, suffix)
 	}

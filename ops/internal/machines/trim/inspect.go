@@ -15,6 +15,7 @@ import (
 	"weir/ops/internal/inspect/status"
 	"weir/provision/hint"
 	"weir/provision/inventory"
+	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/storage"
 	"weir/provision/mount"
@@ -62,9 +63,27 @@ func viewOf(ctx context.Context, s *connection.Session) cluster.View {
 	return cluster.View{}
 }
 
-// serves reports whether the cluster has a controller, and a leader for every partition. It can then apply a shorter retention.
-func serves(v cluster.View) bool {
-	return len(v.Brokers) > 0 && !slices.ContainsFunc(v.Partitions, cluster.Partition.Offline)
+// serves reports whether the cluster has a controller and a leader for every partition, and can therefore apply a shorter
+// retention. Servers that cannot write do not count, because they are up for a moment in each round of a crash loop.
+func (c Cluster) serves() bool {
+	k, failing, failingVoters := c.declared.Kafka, map[int32]bool{}, 0
+	for _, n := range c.nodes {
+		if !slices.ContainsFunc(n.systems, func(fs storage.FileSystem) bool { return fs.Free < status.MinWritable }) {
+			continue
+		}
+		if id, hasBroker := k.Brokers[n.Name]; hasBroker {
+			failing[id] = true
+		}
+		if _, votes := k.Voters()[n.Name]; votes {
+			failingVoters++
+		}
+	}
+	if len(c.view.Brokers) == 0 || k.Mode == string(kafka.KRaft) && 2*failingVoters >= len(k.Voters()) {
+		return false
+	}
+	return !slices.ContainsFunc(c.view.Partitions, func(p cluster.Partition) bool {
+		return p.Offline() || !slices.ContainsFunc(p.ISR, func(id int32) bool { return !failing[id] })
+	})
 }
 
 func inspect(ctx context.Context, declared inventory.Cluster, view cluster.View, machines []status.Machine, on func(string) remote.Runner) (Cluster, error) {

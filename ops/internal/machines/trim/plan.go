@@ -52,15 +52,11 @@ type outcome struct {
 
 // CheckOutage returns an error if a disk is full, but the cluster can recover without an outage.
 func (c Cluster) CheckOutage() error {
-	if full := c.Full(); len(full) > 0 && serves(c.view) {
-		return errServes(full[0])
+	if full := c.Full(); len(full) > 0 && c.serves() {
+		return hint.Wrap(errors.New("no changes were made: every partition has a leader, so the cluster can apply a shorter retention without an outage"),
+			"reduce the retention of a large topic; if the broker on %s has stopped, then run `ops disk free %[1]s` (docs/data.md#a-full-disk)", full[0])
 	}
 	return nil
-}
-
-func errServes(machine string) error {
-	return hint.Wrap(errors.New("no changes were made: every partition has a leader, so the cluster can apply a shorter retention without an outage"),
-		"reduce the retention of a large topic; if the broker on %s has stopped, then run `ops disk free %[1]s` (docs/data.md#a-full-disk)", machine)
 }
 
 // Plan returns the changes that carry out a request. If no disk is full, as after an interrupted run, it deletes nothing, and

@@ -26,11 +26,14 @@ import (
 // Run frees the disks, starts the servers, waits until the brokers are in sync, and restores the reserves. It returns a
 // description of each reserve for which there is no room yet. The caller must hold the locks of [Plan.Machines].
 func (p Plan) Run(ctx context.Context, s *connection.Session, gates *roll.Brokers, observers roll.Observers) (missing []string, err error) {
-	v := viewOf(ctx, s)
-	if full := p.machines(change.full); len(full) > 0 && serves(v) { // a disk may have been enlarged during the prompt
-		return nil, errServes(full[0])
+	now, err := Inspect(ctx, s)
+	if err == nil {
+		err = p.checkStillNeeded(now)
 	}
-	if err := p.free(ctx, p.canShutDown(*s.Cluster.Kafka, v), observers.Step); err != nil {
+	if err != nil {
+		return nil, err
+	}
+	if err := p.free(ctx, p.canShutDown(*s.Cluster.Kafka, now.view), observers.Step); err != nil {
 		return nil, err
 	}
 	if err := p.start(ctx, observers.Step); err != nil {
@@ -48,6 +51,14 @@ func (p Plan) Run(ctx context.Context, s *connection.Session, gates *roll.Broker
 		return missing, err
 	})
 	return slices.Concat(all...), errors.Join(errs...)
+}
+
+// checkStillNeeded returns an error if the disks were enlarged, or the cluster has recovered, during the prompt.
+func (p Plan) checkStillNeeded(now Cluster) error {
+	if len(p.machines(change.full)) > 0 && len(now.Full()) == 0 {
+		return errors.New("no changes were made: the disks are no longer full")
+	}
+	return now.CheckOutage()
 }
 
 // canShutDown returns the machines whose brokers can shut down in a controlled way. Any other would wait for a controller until

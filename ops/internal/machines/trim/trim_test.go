@@ -19,6 +19,7 @@ import (
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/storage"
 	"weir/provision/machine"
 	"weir/provision/mount"
 	"weir/provision/remote"
@@ -306,5 +307,45 @@ func TestTrim_Interrupted(t *testing.T) {
 				t.Errorf("a disk is still full: %v", err)
 			}
 		})
+	}
+}
+
+func TestCheckOutage_IgnoresServersThatCannotWrite(t *testing.T) {
+	const enough = status.MinWritable
+	for name, c := range map[string]struct {
+		mode    string
+		free    []int64
+		isr     []int32
+		refused bool
+	}{
+		"one full broker":                  {"kraft", []int64{0, enough, enough}, []int32{0, 1, 2}, true},
+		"nearly full, but still writing":   {"kraft", []int64{enough, enough, enough}, []int32{0, 1, 2}, true},
+		"all are up between two crashes":   {"kraft", []int64{0, 0, 0}, []int32{0, 1, 2}, false},
+		"the quorum is about to fail":      {"kraft", []int64{0, 0, enough}, []int32{0, 1, 2}, false},
+		"one broker serves with ZooKeeper": {"zookeeper", []int64{0, 0, enough}, []int32{0, 1, 2}, true},
+		"the only in-sync replica is full": {"zookeeper", []int64{0, enough, enough}, []int32{0}, false},
+	} {
+		k := &inventory.Kafka{Mode: c.mode, Brokers: map[string]int32{}}
+		found := Cluster{declared: inventory.Cluster{Kafka: k}, view: cluster.View{Brokers: map[int32]string{}, Partitions: []cluster.Partition{{Topic: "logs", ISR: c.isr}}}}
+		for i, free := range c.free {
+			m := status.Machine{Name: fmt.Sprint("m", i)}
+			k.Brokers[m.Name], found.view.Brokers[int32(i)] = int32(i), m.Name
+			found.nodes = append(found.nodes, node{Machine: m, systems: []storage.FileSystem{{Free: free, Total: 1 << 40}}})
+		}
+		if err := found.CheckOutage(); (err != nil) != c.refused {
+			t.Errorf("%s: got %v, want a refusal: %t", name, err, c.refused)
+		}
+	}
+}
+
+func TestPlan_StopsIfTheDisksWereEnlarged(t *testing.T) {
+	full := node{systems: []storage.FileSystem{{Total: 1 << 40}}}
+	enlarged := node{systems: []storage.FileSystem{{Free: 1 << 40, Total: 2 << 40}}}
+	p, declared := Plan{changes: []change{{node: full}}}, inventory.Cluster{Kafka: &inventory.Kafka{}}
+	if err := p.checkStillNeeded(Cluster{declared: declared, nodes: []node{full}}); err != nil {
+		t.Errorf("a full disk: %v", err)
+	}
+	if p.checkStillNeeded(Cluster{declared: declared, nodes: []node{enlarged}}) == nil {
+		t.Error("the plan would delete records from an enlarged disk")
 	}
 }
