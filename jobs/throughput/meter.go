@@ -79,7 +79,7 @@ func (g *growth) add(now Log) {
 	case records < 0: // the topic was recreated, or the log truncated
 		return
 	case bytes < 0 || now.Start != before.Start || now.Leader != before.Leader:
-		// Retention, compaction or tiering removed segments, or the sizes are those of different replicas.
+		// Retention, compaction or tiering removed segments, or the sizes belong to different replicas.
 		g.unsized += records
 	default:
 		g.bytes, g.records = g.bytes+bytes, g.records+records

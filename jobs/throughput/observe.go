@@ -11,7 +11,7 @@ import (
 	"weir/provision/wire"
 )
 
-// Observe queries a broker for the logs of the partitions that it leads, which must be grouped by topic. It omits those that
+// Observe queries a broker for the logs of the partitions that it leads, which must be grouped by topic. It omits the partitions that
 // the broker no longer leads.
 func Observe(b *sarama.Broker, version sarama.KafkaVersion, id int32, led []wire.Partition) (map[wire.Partition]Log, error) {
 	if len(led) == 0 {
@@ -37,7 +37,7 @@ func Observe(b *sarama.Broker, version sarama.KafkaVersion, id int32, led []wire
 	return logs, err
 }
 
-// Committed returns the offsets of all groups that a broker coordinates, except those that have none.
+// Committed returns the offsets of all groups that a broker coordinates, except groups without offsets.
 func Committed(b *sarama.Broker, version sarama.KafkaVersion) (Commits, error) {
 	list, err := b.ListGroups(&sarama.ListGroupsRequest{})
 	if err != nil {

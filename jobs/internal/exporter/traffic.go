@@ -31,7 +31,7 @@ type Traffic struct {
 	Topics map[string]float64
 }
 
-// trafficMeter holds what the next poll needs to compute its Traffic.
+// trafficMeter holds the observations from which the next poll computes its Traffic.
 type trafficMeter struct {
 	logs   throughput.Meter
 	groups throughput.Commits

@@ -99,7 +99,7 @@ func (a commands) showTopics(found trim.Cluster, consent *app.Consent) error {
 	if err := errors.Join(found.WriteTopics(a.Console.Out, a.Console.OutStyle), found.CheckOutage()); err != nil {
 		return err
 	}
-	const next = "enlarge the disks, or choose a topic and see what it would lose with `ops disk free --topic TOPIC --keep SIZE --dry-run` (" + trim.Manual + ")"
+	const next = "enlarge the disks, or choose a topic and preview the deletion with `ops disk free --topic TOPIC --keep SIZE --dry-run` (" + trim.Manual + ")"
 	if consent.DryRun {
 		a.Println(hint.Line(next))
 		return nil

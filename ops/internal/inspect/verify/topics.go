@@ -238,7 +238,7 @@ func unpreferred(partitions []cluster.Partition) []cluster.Partition {
 	return cluster.View{Partitions: partitions}.With(func(p cluster.Partition) bool { return !p.Offline() && p.Displaced() })
 }
 
-// evalThrottles reports throttles that are set while no reassignment is in progress, except for those of a rebuild.
+// evalThrottles reports throttles that are set while no reassignment is in progress, except for a rebuild's throttles.
 func evalThrottles(c inventory.Cluster, s settings) (f []report.Finding) {
 	if s.moving == nil || len(s.moving) > 0 {
 		return nil // the throttles may belong to a running reassignment

@@ -9,7 +9,7 @@ import (
 	"weir/provision/rollout"
 )
 
-// throttle prepares the rebuild of the replicas that the stopped broker lacks.
+// throttle prepares the rebuild of the stopped broker's missing replicas.
 func (b Broker) throttle(ctx context.Context, report func(machine.Event)) {
 	b.Gates.Rebuilds.OnStep = func(step machine.Step) { report(machine.Event{Machine: b.Machine, Step: step}) }
 	b.Gates.Rebuilds.Begin(ctx, b.Machine)

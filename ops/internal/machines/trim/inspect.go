@@ -41,7 +41,7 @@ type node struct {
 	status.Machine
 	on      remote.Runner
 	systems []storage.FileSystem
-	// broker is nil if the machine has none. committed holds the high watermarks on its disks.
+	// broker is nil if the machine runs no broker. committed holds the high watermarks on its disks.
 	broker    *storage.Disk
 	replicas  []storage.Replica
 	committed map[string]int64

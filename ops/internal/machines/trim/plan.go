@@ -196,7 +196,7 @@ func (p Plan) Check() error {
 			where := strings.Join(d.Dirs, ", ") + " on " + ch.Name
 			switch {
 			case d.copyShort > 0:
-				return hint.Wrap(fmt.Errorf("no changes were made: %s lacks %s to copy the newest records of a segment", where, phrase.Bytes(d.copyShort)),
+				return hint.Wrap(fmt.Errorf("no changes were made: %s needs another %s to copy the newest records of a segment", where, phrase.Bytes(d.copyShort)),
 					"free that space by enlarging the disk or deleting unrelated files, or lower --keep (%s)", Manual)
 			case d.freeAfter < status.MinWritable && p.Topic == "" && d.released == 0:
 				return hint.Wrap(fmt.Errorf("no changes were made: %s is full, and has no reserve", where), "enlarge the disk, or choose a topic with --topic (%s)", Manual)

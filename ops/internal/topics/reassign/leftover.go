@@ -14,7 +14,7 @@ import (
 )
 
 // Leftover returns the throttles of all brokers and topics, whoever set them, except for those that the stack file
-// declares and those of a rebuild. If no replica moves, they are left over, for example by kafka-reassign-partitions.sh without --verify, and slow
+// declares and a rebuild's throttles. If no replica moves, they are left over, for example by kafka-reassign-partitions.sh without --verify, and slow
 // every replica that catches up. Cordons are not included, because an operator may have set them on purpose.
 func Leftover(ctx context.Context, s *connection.Session) ([]Throttle, error) {
 	view, err := s.View(ctx)
@@ -41,7 +41,7 @@ func Leftover(ctx context.Context, s *connection.Session) ([]Throttle, error) {
 	return append(all, slices.DeleteFunc(shared, func(t Throttle) bool { return declared(s.Cluster, t) })...), err
 }
 
-// sharedThrottles fetches the throttles of all topics and the cluster-wide rates in one request. It omits those of a rebuild.
+// sharedThrottles fetches the throttles of all topics and the cluster-wide rates in one request. It omits a rebuild's throttles.
 func sharedThrottles(b *sarama.Broker, view cluster.View) (all []Throttle, err error) {
 	var queries []broker.ConfigQuery
 	for _, name := range view.TopicNames() {
