@@ -37,7 +37,7 @@ func (s *state) checkHealth(want Layout) error {
 		if u := n.machine.units[manualUnit]; u != nil && (u.enabled || u.active) {
 			return fmt.Errorf("%s on %s has not been disabled", manualUnit, n.machine.name)
 		}
-		if !n.reloads.IsZero() || !n.crashes.IsZero() {
+		if !n.reloads.IsZero() && n.loadStores() != n.stores || !n.crashes.IsZero() {
 			return fmt.Errorf("a dynamic setting has yet to take effect on %s", n)
 		}
 		if !s.reachesController(n) {
