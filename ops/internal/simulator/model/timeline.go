@@ -60,7 +60,7 @@ func (s *state) notJoined(n *node) string {
 	switch {
 	case n == nil || !n.ready || n.isBroker && !n.serving:
 		return "is still starting"
-	case !n.isBroker && s.cluster.voter(n.key()) != nil && !s.inContact(n):
+	case !n.isBroker && s.cluster.voter(n.key()) != nil && s.hasMajority() && !s.inContact(n): // a new quorum's first voter has no leader yet
 		return "does not follow the quorum's leader"
 	}
 	for _, p := range s.cluster.partitions {
