@@ -28,5 +28,5 @@ func (f Facts) demoting() (all []Unfinished) {
 func Demoting(s demotion.State, machine string) Unfinished {
 	return Unfinished{Maintenance, fmt.Sprint("demotion of broker ", s.Broker),
 		[]string{"move the broker last in the replicas of " + phrase.JoinTruncated(s.Pending, maxNamed)},
-		fmt.Sprintf("to finish it, run `ops maintenance enable %s`; to end the maintenance, run `ops maintenance disable %[1]s`", machine)}
+		fmt.Sprintf("to keep the broker in maintenance, run `ops maintenance enable %s`; to end the maintenance, run `ops maintenance disable %[1]s`", machine)}
 }

@@ -9,7 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/ui/table"
+	"weir/provision/inventory"
 	"weir/provision/kafka/storage"
 	"weir/provision/phrase"
 )
@@ -130,7 +132,25 @@ func (p Plan) Write(w io.Writer, style table.Style) error {
 		if len(ch.release)+len(ch.MissingReserves) > 0 {
 			fmt.Fprintf(&out, "%s: restore the reserve once the brokers are in sync, if there is room\n", ch.Name)
 		}
+		for _, problem := range ch.remaining() {
+			fmt.Fprintf(&out, "%s: afterwards, %s\n", ch.Name, problem)
+		}
 	}
 	_, err := io.WriteString(w, out.String())
 	return err
+}
+
+// remaining describes the problems that the change frees too little space to solve.
+func (ch change) remaining() (problems []string) {
+	for _, d := range ch.disks {
+		if least := status.MinFree(inventory.KafkaService, d.Total); d.freeAfter < least {
+			problems = append(problems, fmt.Sprintf("%s still has less than the %s of free space that `ops verify` requires", d.Dirs[0], table.Bytes(least)))
+		}
+		for _, r := range ch.Reserves {
+			if r.Have, r.Free = 0, d.freeAfter; slices.Contains(d.Dirs, r.Dir) && r.Missing() && !r.Due() {
+				problems = append(problems, r.Problem())
+			}
+		}
+	}
+	return problems
 }
