@@ -354,8 +354,8 @@ func TestPlan_StatesWhatRemainsToBeDone(t *testing.T) {
 	const gib = 1 << 30
 	ch := change{node: node{Machine: status.Machine{Reserves: []mount.Reserved{{Dir: "/data", Want: gib, Have: gib, Total: 100 * gib}}}}}
 	for free, want := range map[int64][]string{
-		9 * gib:  {"less than the 10 GiB", "restores it once 11 GiB is free"},
-		10 * gib: {"restores it once 11 GiB is free"},
+		9 * gib:  {"less than the 10.0 GiB", "restores it once 11.0 GiB is free"},
+		10 * gib: {"restores it once 11.0 GiB is free"},
 		11 * gib: nil,
 	} {
 		ch.disks = []outcome{{FileSystem: storage.FileSystem{Dirs: []string{"/data"}, Total: 100 * gib}, freeAfter: free}}
