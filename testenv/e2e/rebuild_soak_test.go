@@ -103,11 +103,11 @@ func (c reassignCluster) rebuildState(t *testing.T, admin sarama.ClusterAdmin) (
 		}
 	}
 	value := func(kind sarama.ConfigResourceType, resource, name string) string {
-		entries, err := admin.DescribeConfig(sarama.ConfigResource{Type: kind, Name: resource, ConfigNames: []string{name}})
-		if err != nil || len(entries) == 0 {
+		found, err := admin.DescribeConfigs([]*sarama.ConfigResource{{Type: kind, Name: resource, ConfigNames: []string{name}}}, sarama.DescribeConfigsOptions{})
+		if err != nil || len(found) == 0 || len(found[0].Configs) == 0 {
 			return ""
 		}
-		return entries[0].Value
+		return found[0].Configs[0].Value
 	}
 	return leads, lags, value(sarama.BrokerResource, "1", broker.FollowerRate), value(sarama.TopicResource, "big", broker.FollowerReplicas)
 }
