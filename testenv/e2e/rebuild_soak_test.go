@@ -64,6 +64,7 @@ func TestRebuild_Soak(t *testing.T) {
 	writes, last := startLoad(t, "orders", c.brokers), testenv.Machine{Stack: c.stack, Name: "k-3"}
 	t.Run("keeps_its_rate", func(t *testing.T) { c.rebuildKeepsRate(t, last) })
 	t.Run("is_raised_and_resumed", func(t *testing.T) { c.rebuildIsRaisedAndResumed(t, last) })
+	t.Run("replaces_a_machine", c.rebuildReplacesMachine)
 	c.run(t, 0, "roll --yes")
 	writes.finish(t)
 }
@@ -206,5 +207,23 @@ func (c reassignCluster) rebuildIsRaisedAndResumed(t *testing.T, m testenv.Machi
 	wantNone(t, output("doctor")+output("drift"), "leftover", "preferred leader", broker.FollowerReplicas)
 	c.run(t, 0, "config set broker all "+broker.FollowerRate+"=50000000 --yes")
 	wantAll(t, c.run(t, 0, "up --yes --no-verify"), "1 to change; 1 step on the cluster")
+	c.wantRebuilt(t)
+}
+
+// rebuildReplacesMachine moves broker 3 to a new machine, with a derived rate.
+func (c reassignCluster) rebuildReplacesMachine(t *testing.T) {
+	replaced := strings.NewReplacer("k-3, address: NET.13", "k-4, replaces: k-3, address: NET.14", "k-3: 3", "k-4: 3", "RATEMiB/s", "auto").Replace(rebuildConfig)
+	if err := c.write(c.stack, strings.ReplaceAll(replaced, "NET", rebuildNet)); err != nil {
+		t.Fatal(err)
+	}
+	up, admin, throttled := c.start(t, "up --yes --no-verify"), c.admin(t), false
+	for ; up.running(); time.Sleep(200 * time.Millisecond) {
+		leads, lags, rate, _ := c.rebuildState(t, admin)
+		throttled = throttled || leads == 0 && lags > 0 && rate == strconv.Itoa(50<<20)
+	}
+	wantAll(t, up.wait(t, 0), "broker 3 copies 9 replicas at up to 50 MiB/s")
+	if !throttled {
+		t.Error("broker 3 never lagged with the throttle set and without leadership")
+	}
 	c.wantRebuilt(t)
 }
