@@ -142,6 +142,7 @@ var regressions = map[string]string{
 	"a reverted upgrade that never began allows a role change":     "plain:5 dedicated up@51 stop-all upgrade up@4 repair",
 	"a wiped broker is rebuilt after a failed rolling restart":     "dedicated:2 wipe:m3 roll replace:m6 repair",
 	"a restart with new bootstrap controllers needs no mark":       "vault:15 add up dedicated voters up",
+	"a resumed run removes a broker before it elects leaders":      "zookeeper:13 heap up@6 replace:m2 up",
 	"the first controller of a migration has no leader to follow":  "zookeeper:1 migrate up@46 heap repair",
 	"a reload of unchanged key stores has no pending effect":       "secured:1 renew@4 colocated repair",
 	"a lost broker that cannot be drained can be replaced":         "four:5 lose:m4 remove stop:m2 repair",

@@ -3,12 +3,13 @@ package model
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // Leadership is violated if weir stops a broker while one that it restarted earlier could lead its partitions, but does not.
-const Leadership Invariant = "a restarted broker leads its partitions again before the next one stops"
+const Leadership Invariant = "a restarted broker leads its partitions again before the next one restarts"
 
 // displacedPartition describes a partition whose preferred leader was restarted by weir and is in sync, but does not lead it.
 // It ignores the broker that is about to stop, and returns "" if there is no such partition.
@@ -41,7 +42,8 @@ func (s *state) checkLeadership(m Mutation, n *node) (stopped func()) {
 	}
 	displaced := s.displacedPartition(n.id)
 	return func() {
-		if n.machine.awaitsElection = true; displaced != "" {
+		// A broker that stops without a restart is leaving or being repaired, which does not wait for elections.
+		if n.machine.awaitsElection = true; displaced != "" && !strings.HasPrefix(m.Text, "stop ") {
 			s.violate(Leadership, "%s while %s", describe(m), displaced)
 		}
 	}
