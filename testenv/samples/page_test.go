@@ -81,9 +81,10 @@ func TestSamples_ComeFromOneRun(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	shown := regexp.MustCompile(`</text>\n<text[^>]*>`).ReplaceAllString(string(recording), "") // long lines are wrapped
 	summary := regexp.MustCompile(`(?m)^stack .*`).FindString(plan.read(t))
 	for _, text := range []string{summary, strings.TrimSpace(receipt.read(t))} {
-		if !strings.Contains(string(recording), ">"+text+"<") {
+		if !strings.Contains(shown, text) {
 			t.Errorf("%s does not show %q; run `make samples`", recordingFile, text)
 		}
 	}
