@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/address"
 	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
@@ -105,7 +104,7 @@ func (r *run) storageNodes(nodes []*NodeState) storage.Nodes {
 		all.IDs[n.Machine], all.Disks[n.Machine] = n.ID, n.disk
 		all.Formats[n.Machine] = storage.Format{
 			User: n.user, Tool: tool, InUse: tool, TempDir: tempDir, Properties: n.config,
-			Voter: fmt.Sprintf("%d@%s", n.ID, address.WithPort(n.host, int(r.port))), Listener: r.listener,
+			Voter: fmt.Sprintf("%d@%s", n.ID, r.controllerAddress(n)), Listener: r.listener,
 		}
 	}
 	return all
@@ -141,7 +140,7 @@ func (r *run) format(ctx context.Context, n *NodeState) error {
 
 // addVoters adds every running controller to the quorum. That includes survivors other than the seed.
 func (r *run) addVoters(ctx context.Context) error {
-	voters := filter(r.members(), func(n *NodeState) bool { return n.Controller && !r.rolePending(n) })
+	voters := filter(r.members(), func(n *NodeState) bool { return n.Controller && !r.rolePending(n) && !r.cannotFindLeader(n) })
 	controllers := r.storageNodes(voters)
 	roll := rolling.Roll{Admin: r.admin, Mode: rolling.ManagedVoters, Brokers: controllers.IDs, Disks: controllers.Disks, Formatting: controllers.Formatting}
 	err := r.wait(ctx, "the controllers to become voters", filter(r.rejoining(), isLost), func(ctx context.Context) error {

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"weir/provision/address"
 	"weir/provision/hint"
 	"weir/provision/kafka/storage"
 	"weir/provision/parallel"
@@ -43,7 +42,7 @@ func (p *Plan) checkLostAreDown(ctx context.Context) error {
 		if strings.TrimSpace(string(res.Stdout)) == "down" {
 			return nil
 		}
-		return hint.Wrap(fmt.Errorf("%s is unreachable over SSH but still listens on %s, and could form a second quorum", n, address.WithPort(n.host, int(p.port))),
+		return hint.Wrap(fmt.Errorf("%s is unreachable over SSH but still listens on %s, and could form a second quorum", n, p.controllerAddress(n)),
 			"restore SSH access, or power the machine off")
 	})
 }

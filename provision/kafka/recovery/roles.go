@@ -87,6 +87,19 @@ func (p *Plan) rolePending(n *NodeState) bool {
 	return n.promoted && !n.Lost && n != p.Seed && !p.votes(n)
 }
 
+// cannotFindLeader reports whether a survivor is neither a voter nor has one among its bootstrap controllers, as after an
+// unfinished change has removed it from the quorum. ops up uninstalls or reconfigures it. With a seed, redirectToSeed helps it.
+func (p *Plan) cannotFindLeader(n *NodeState) bool {
+	return p.changing && p.Seed == nil && !n.Lost && !p.votes(n) &&
+		!slices.ContainsFunc(p.survivors(), func(other *NodeState) bool { return p.votes(other) && p.bootstrapsFrom(n, other) })
+}
+
+func (p *Plan) bootstrapsFrom(n, controller *NodeState) bool {
+	return slices.Contains(strings.Split(n.setting(kafka.BootstrapControllersKey), ","), p.controllerAddress(controller))
+}
+
+func (p *Plan) controllerAddress(n *NodeState) string { return address.WithPort(n.host, int(p.port)) }
+
 // includeVoters treats every voter in the metadata log as a controller, even if its machine is unreachable or was
 // reinstalled and so cannot confirm that role. It also keeps the absent brokers that could start without their replicas.
 func (p *Plan) includeVoters(absent []*NodeState) error {
@@ -132,14 +145,11 @@ func (r *run) redirectToSeed(ctx context.Context) error {
 	if !r.changing {
 		return nil
 	}
-	addressOf := func(n *NodeState) string { return address.WithPort(n.host, int(r.port)) }
 	var all []string
 	for _, n := range filter(r.Nodes, isController) {
-		all = append(all, addressOf(n))
+		all = append(all, r.controllerAddress(n))
 	}
-	stranded := filter(r.Nodes, func(n *NodeState) bool {
-		return n != r.Seed && n.Installed() && !slices.Contains(strings.Split(n.setting(kafka.BootstrapControllersKey), ","), addressOf(r.Seed))
-	})
+	stranded := filter(r.Nodes, func(n *NodeState) bool { return n != r.Seed && n.Installed() && !r.bootstrapsFrom(n, r.Seed) })
 	return parallel.Each(stranded, func(n *NodeState) error {
 		if err := r.stop(ctx, n); err != nil { // first, so that a resumed run cannot mistake the file for the running list
 			return err
