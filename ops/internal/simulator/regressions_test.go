@@ -148,6 +148,8 @@ var regressions = map[string]string{
 	"a lost broker that cannot be drained can be replaced":         "four:5 lose:m4 remove stop:m2 repair",
 	"a controller that was removed while off can rejoin":           "vault:3 off:m5 colocated up@35 on:m5 revert repair",
 	"a stopped controller starts before a new broker":              "old-vault:7 add stop:m5 wipe:m6 repair",
+	"a recovery leaves a removed controller to ops up":             "dedicated:3 colocated up@29 wipe:m3 recover repair",
+	"the leader can leave right after another controller is back":  "dedicated:3 replace:m5 upgrade repair",
 }
 
 func TestRegressions(t *testing.T) {

@@ -35,7 +35,7 @@ func (s *state) absences() (all []absence) {
 	for _, m := range s.machines {
 		for _, name := range nodeUnits {
 			if u := m.units[name]; u != nil && u.active {
-				if problem := s.notJoined(u.node); problem != "" {
+				if problem := s.notJoined(u.node, u.started); problem != "" {
 					all = append(all, absence{m.name, u.started, name + " " + problem})
 				}
 			}
@@ -55,12 +55,13 @@ func (s *state) absences() (all []absence) {
 	return all
 }
 
-// notJoined describes what a node still has to do after a start, or returns "".
-func (s *state) notJoined(n *node) string {
+// notJoined describes the step that a node has not completed since it started, or returns "".
+func (s *state) notJoined(n *node, started time.Time) string {
 	switch {
 	case n == nil || !n.ready || n.isBroker && !n.serving:
 		return "is still starting"
-	case !n.isBroker && s.cluster.voter(n.key()) != nil && s.hasMajority() && !s.inContact(n): // a new quorum's first voter has no leader yet
+	case !n.isBroker && s.cluster.voter(n.key()) != nil && s.hasMajority() && !s.inContact(n) && !s.cluster.fetched[n.key()].After(started):
+		// A new quorum's first voter has no leader yet, and a leader may resign right after a voter has caught up.
 		return "does not follow the quorum's leader"
 	}
 	for _, p := range s.cluster.partitions {
