@@ -79,6 +79,8 @@ func (r *run) operate(ctx context.Context, s engine.Stack, options drive.Options
 	o, began := &operation{checkpoint: checkpoint{file: s.State, sealed: &r.sealed}, dry: dry, changes: drive.Changes{}, watch: watch}, time.Now()
 	d, err := declarationIn(s.File)
 	if err == nil {
+		d.inputs = maps.Clone(d.inputs)
+		d.inputs[simulated[1]] = r.withInstanceIDs(d.inputs[simulated[1]])
 		o.weir, err = provider.New(env)
 	}
 	if r.updating = !dry; dry {

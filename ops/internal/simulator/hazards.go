@@ -12,7 +12,7 @@ import (
 	"weir/ops/internal/simulator/model"
 )
 
-// This file has the actions that only TestHazards and fixed scenarios use. In all of them, an underscore stands for a space:
+// This file has the actions that only TestHazards and fixed scenarios use. In all of them, an underscore represents a space:
 //
 //	downgrade            a mistake or a fault from hazards
 //	crash-loop:m2        a [model.Defect]
@@ -57,6 +57,10 @@ var hazards = map[string]func(*session, int){
 	"checkout":   func(s *session, _ int) { s.file = *s.committed },
 	"lose-state": func(s *session, _ int) { s.project = nil },
 	"name-lost":  func(s *session, m int) { s.namedLost = append(slices.Clip(s.namedLost), model.Name(m)) },
+
+	// identify declares instance IDs, and recreate changes one, which announces a replacement in place.
+	"identify": func(s *session, _ int) { s.identified = true },
+	"recreate": func(s *session, m int) { s.recreated = append(slices.Clip(s.recreated), m) },
 
 	// assign creates a topic whose only replica is on a broker, and pair one that also has a replica on the first broker.
 	"assign": func(s *session, m int) { s.world.CreateAssigned("lone-"+model.Name(m), []int32{int32(m)}) },
@@ -134,7 +138,7 @@ func commandLine(line string) command {
 	return func(ctx context.Context, r *run) error { return r.ops(ctx, strings.Fields(line)...) }
 }
 
-// pulumiUp stands for `pulumi up --skip-preview`, in which only the provider protects the cluster.
+// pulumiUp simulates `pulumi up --skip-preview`, in which only the provider protects the cluster.
 func pulumiUp(ctx context.Context, r *run) error {
 	a := r.app()
 	s, err := a.Open(ctx)
@@ -147,7 +151,7 @@ func pulumiUp(ctx context.Context, r *run) error {
 
 // trigger is an action that waits for a point in the next command.
 type trigger struct {
-	// mutation is nil for the prompt. matches counts those that have yet to match it.
+	// mutation is nil for the prompt. matches is the number of matching mutations that remain.
 	mutation *regexp.Regexp
 	matches  int
 	action   string
@@ -175,7 +179,7 @@ func (r *run) armTriggers() {
 
 // fireAfter performs the actions that wait for a mutation, and reports whether one of them kills the command.
 func (r *run) fireAfter(m model.Mutation) (kills bool) {
-	return r.fire(func(t trigger) bool { return t.mutation != nil && t.mutation.MatchString(m.String()) }, m.Meanwhile)
+	return r.fire(func(t trigger) bool { return t.mutation != nil && t.mutation.MatchString(m.String()) }, m.BeforeResponse)
 }
 
 // fire performs the actions that are due, each through perform.
@@ -254,16 +258,22 @@ var expectations = map[string]func(result, *regexp.Regexp) error{
 		}
 		return nil
 	},
+	// Unlike succeeds, passes allows an unhealthy cluster.
+	"passes": result.passes,
 	"succeeds": func(r result, _ *regexp.Regexp) error {
-		if r.failed {
-			return violation(completes, "%s", r.message)
-		}
-		if r.unhealthy != nil {
+		if !r.failed && r.unhealthy != nil {
 			return violation(complete, "%v", r.unhealthy)
 		}
-		return nil
+		return r.passes(nil)
 	},
 	"prints": func(r result, text *regexp.Regexp) error { return mentions(r.output, text) },
+}
+
+func (r result) passes(*regexp.Regexp) error {
+	if r.failed {
+		return violation(completes, "%s", r.message)
+	}
+	return nil
 }
 
 func (r result) fails(cause *regexp.Regexp) error {

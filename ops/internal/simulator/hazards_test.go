@@ -16,6 +16,7 @@ const (
 	lostQuorum  = "plain:1 empty-quorum:m1 wait "
 	unmounted   = "plain:1 unmount:m2 unmount:m3 ops_disk_accept-mount_m2_--yes ops_disk_accept-mount_m3_--yes wait name-lost:m2 name-lost:m3 "
 	rollAnyway  = " ops_roll_--yes_--allow-under-replicated_--timeout=1s"
+	identified  = "plain:1 identify up "
 	noReplicas4 = "four:1 drain "
 )
 
@@ -40,6 +41,14 @@ var hazardous = map[string]string{
 	"an outdated checkout drains no broker":              "dedicated:1 commit add up balance checkout up refused=out_of_date",
 	"the replication factor changes in both directions":  "four:1 replicas:2 up replicas:3 up succeeds replicas:2 up succeeds",
 	"a killed change of the replication factor resumes":  "four:1 replicas:2 up replicas:3 reassignments>kill up up succeeds",
+
+	// Replacing a machine in place, which only a Pulumi program does.
+	"a running machine can be recreated":          identified + "recreate:m3 ops_preview succeeds destroy-all:m3 pulumi-up succeeds",
+	"a machine that is down can be recreated":     identified + "off:m3 wait recreate:m3 ops_preview passes on:m3 destroy-all:m3 pulumi-up succeeds",
+	"a controller's machine can be recreated":     "dedicated:1 identify up recreate:m5 ops_preview succeeds destroy-all:m5 pulumi-up succeeds",
+	"no machine is recreated while one is down":   identified + "stop:m2 wait recreate:m3 ops_preview fails=cannot_replace_machine_m3",
+	"a recreation needs connected voters":         identified + "recreate:m3 cut-link:m1 ops_preview fails=cannot_reach",
+	"the only replica's machine is not recreated": identified + "assign:m3 wait recreate:m3 ops_preview fails=only_in-sync_replica",
 
 	// Restarts.
 	"a dedicated cluster waits for the ISR":            "dedicated:1 heap lag:m3 wait up succeeds",
@@ -174,7 +183,7 @@ var hazardous = map[string]string{
 	"an ensemble shrinks only with a spare member":    "ensemble:1 members:5 freeze:m5 freeze:m6 freeze:m7 wait up refused=lose_the_quorum",
 }
 
-// refusedUpdate matches the end of a scenario that the provider alone must also refuse.
+// refusedUpdate matches the end of a scenario that the provider must also refuse without ops up.
 var refusedUpdate = regexp.MustCompile(` (up|ops_up_--yes) (refused=\S+)$`)
 
 // TestHazards plays the hazardous scenarios. It repeats each refused update without the plan and the checks of ops up.

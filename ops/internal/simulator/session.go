@@ -65,6 +65,9 @@ type session struct {
 	confirmed bool
 	// committed is the stack file in the project's only Git commit, or nil without a repository.
 	committed *stackFile
+	// identified is true if the machines have instance IDs, and recreated lists a machine for each change of its ID.
+	identified bool
+	recreated  []int
 	// triggers holds the actions that take place during the next command.
 	triggers []trigger
 

@@ -134,6 +134,8 @@ type Network struct {
 	Endpoints Endpoints
 	// On returns a declared or departing machine.
 	On func(machine string) remote.Runner
+	// Discarded names a machine that is about to be deleted. Its own connections are not tested, because it may be down.
+	Discarded string
 }
 
 // CheckStop tests the connections that the stop of a machine's node depends on. own is an error if the machine cannot reach
@@ -149,6 +151,7 @@ func (n Network) CheckStop(ctx context.Context, name string) (own, voters error)
 			targets[e.Machine] = others.Without(e.Machine)
 		}
 	}
+	delete(targets, n.Discarded)
 	links, errs := n.dial(ctx, targets)
 	if err := errs[name]; err != nil && !errors.Is(err, machine.ErrNoBash) {
 		return fmt.Errorf("testing the connections of %s: %w", name, err), nil

@@ -102,6 +102,7 @@ func (c Change) SpareGate(ctx context.Context, machine string) (func(context.Con
 	if err != nil {
 		return nil, err
 	}
+	roll.Peers.Discarded = machine
 	g, err := c.guard(ctx, roll, choose)
 	if err != nil {
 		return nil, err

@@ -121,8 +121,8 @@ func (w *World) DropLock(name string) {
 	})
 }
 
-// Meanwhile calls do, which may use the World, before weir learns the result of the mutation.
-func (m Mutation) Meanwhile(do func()) {
+// BeforeResponse calls do, which may use the World, before weir learns the result of the mutation.
+func (m Mutation) BeforeResponse(do func()) {
 	m.world.unnoticed = m.world.now.Add(detectionDelay)
 	m.world.mu.Unlock()
 	defer m.world.mu.Lock()
