@@ -2511,7 +2511,7 @@ type ClusterKafka struct {
 	Port *int `pulumi:"port"`
 	// Finalizes upgrades automatically: the next `ops up` after an upgrade raises the feature levels to match the software. This cannot be undone.
 	RaiseLevels *bool `pulumi:"raiseLevels"`
-	// Limits how fast a broker copies the replicas that it has lost with a disk or a machine, and keeps leadership off it meanwhile. It is a rate such as `80MiB/s`, or `auto`. See [Throttle a rebuild](docs/data.md#throttle-a-rebuild). Defaults to no limit.
+	// Limits how fast a broker copies the replicas that it has lost with a disk or a machine, and keeps leadership off it during the copy. It is a rate such as `80MiB/s`, or `auto`. See [Throttle a rebuild](docs/data.md#throttle-a-rebuild). Defaults to no limit.
 	RebuildThrottle *string `pulumi:"rebuildThrottle"`
 	// Makes every change that restarts brokers produce numbered canary records to a dedicated topic and count them at the end. See [Receipts](docs/changes.md#receipts). Defaults to `true`.
 	Receipt *bool `pulumi:"receipt"`
@@ -2610,7 +2610,7 @@ type ClusterKafkaArgs struct {
 	Port pulumi.IntPtrInput `pulumi:"port"`
 	// Finalizes upgrades automatically: the next `ops up` after an upgrade raises the feature levels to match the software. This cannot be undone.
 	RaiseLevels pulumi.BoolPtrInput `pulumi:"raiseLevels"`
-	// Limits how fast a broker copies the replicas that it has lost with a disk or a machine, and keeps leadership off it meanwhile. It is a rate such as `80MiB/s`, or `auto`. See [Throttle a rebuild](docs/data.md#throttle-a-rebuild). Defaults to no limit.
+	// Limits how fast a broker copies the replicas that it has lost with a disk or a machine, and keeps leadership off it during the copy. It is a rate such as `80MiB/s`, or `auto`. See [Throttle a rebuild](docs/data.md#throttle-a-rebuild). Defaults to no limit.
 	RebuildThrottle pulumi.StringPtrInput `pulumi:"rebuildThrottle"`
 	// Makes every change that restarts brokers produce numbered canary records to a dedicated topic and count them at the end. See [Receipts](docs/changes.md#receipts). Defaults to `true`.
 	Receipt pulumi.BoolPtrInput `pulumi:"receipt"`
@@ -2870,7 +2870,7 @@ func (o ClusterKafkaOutput) RaiseLevels() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v ClusterKafka) *bool { return v.RaiseLevels }).(pulumi.BoolPtrOutput)
 }
 
-// Limits how fast a broker copies the replicas that it has lost with a disk or a machine, and keeps leadership off it meanwhile. It is a rate such as `80MiB/s`, or `auto`. See [Throttle a rebuild](docs/data.md#throttle-a-rebuild). Defaults to no limit.
+// Limits how fast a broker copies the replicas that it has lost with a disk or a machine, and keeps leadership off it during the copy. It is a rate such as `80MiB/s`, or `auto`. See [Throttle a rebuild](docs/data.md#throttle-a-rebuild). Defaults to no limit.
 func (o ClusterKafkaOutput) RebuildThrottle() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterKafka) *string { return v.RebuildThrottle }).(pulumi.StringPtrOutput)
 }
@@ -3264,7 +3264,7 @@ func (o ClusterKafkaPtrOutput) RaiseLevels() pulumi.BoolPtrOutput {
 	}).(pulumi.BoolPtrOutput)
 }
 
-// Limits how fast a broker copies the replicas that it has lost with a disk or a machine, and keeps leadership off it meanwhile. It is a rate such as `80MiB/s`, or `auto`. See [Throttle a rebuild](docs/data.md#throttle-a-rebuild). Defaults to no limit.
+// Limits how fast a broker copies the replicas that it has lost with a disk or a machine, and keeps leadership off it during the copy. It is a rate such as `80MiB/s`, or `auto`. See [Throttle a rebuild](docs/data.md#throttle-a-rebuild). Defaults to no limit.
 func (o ClusterKafkaPtrOutput) RebuildThrottle() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *ClusterKafka) *string {
 		if v == nil {

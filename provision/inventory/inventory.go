@@ -147,7 +147,7 @@ type Kafka struct {
 	MoreDataDirs []string `json:"moreDataDirs,omitempty"`
 	// DataDirsByMachine holds the log directories of the brokers that do not use DataDir and MoreDataDirs.
 	DataDirsByMachine map[string][]string `json:"dataDirsByMachine,omitempty"`
-	// DiskReserveBytes is the size of the reserve on each data disk of the brokers and controllers. It is omitted if there is none.
+	// DiskReserveBytes is the size of the reserve on each data disk of the brokers and controllers. It is omitted unless it is declared.
 	DiskReserveBytes int64 `json:"diskReserveBytes,omitempty"`
 	// LogLevels holds the declared log levels, by logger.
 	LogLevels map[string]string `json:"logLevels,omitempty"`
@@ -159,7 +159,7 @@ type Kafka struct {
 	NoReceipt bool `json:"noReceipt,omitempty"`
 	// MaxConcurrentRestarts is how many brokers may restart together. It is omitted if they restart one at a time.
 	MaxConcurrentRestarts int `json:"maxConcurrentRestarts,omitempty"`
-	// RebuildThrottle is the limit on copying a broker's lost replicas: "auto", or a rate such as "80MiB/s". It is omitted if there is none.
+	// RebuildThrottle is the limit on copying a broker's lost replicas: "auto", or a rate such as "80MiB/s". It is omitted unless it is declared.
 	RebuildThrottle string `json:"rebuildThrottle,omitempty"`
 	// MinHealthySeconds is how long the cluster must stay healthy before each broker restarts.
 	MinHealthySeconds int `json:"minHealthySeconds,omitempty"`

@@ -345,7 +345,7 @@ type Kafka struct {
 	// no partition. See [Restart in batches](../changes.md#restart-in-batches). Defaults to `1`.
 	MaxConcurrentRestarts int `yaml:"maxConcurrentRestarts" json:",omitempty"`
 	// RebuildThrottle limits how fast a broker copies the replicas that it has lost with a disk or a machine, and keeps
-	// leadership off it meanwhile. It is a rate such as `80MiB/s`, or `auto`. See
+	// leadership off it during the copy. It is a rate such as `80MiB/s`, or `auto`. See
 	// [Throttle a rebuild](../data.md#throttle-a-rebuild). Defaults to no limit.
 	RebuildThrottle string `yaml:"rebuildThrottle" json:",omitempty"`
 	// MinHealthySeconds is how long the cluster must stay healthy before each broker restarts. See

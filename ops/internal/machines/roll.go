@@ -58,7 +58,7 @@ kafka.minHealthySeconds, kafka.beforeRestart and kafka.afterRestart also apply.
 
 If a broker does not recover, the rolling restart stops. To resume it, run the same command within
 24 hours, on any workstation: servers that were already restarted are skipped, unless you pass
---no-resume. To review what was done, run ops runs show last.
+--no-resume. To review its steps, run ops runs show last.
 
 With --controllers, dedicated controllers are also restarted, before the brokers. To restart only
 controllers, pass their node ids to --only, or their machine names if those machines have no broker.

@@ -57,7 +57,7 @@ func (e *BlockedError) Error() string {
 }
 
 // Demote records a demotion, unless the broker already has one of that kind, and then enforces all demotions. The broker
-// may be down. Blocked partitions are no error; see [Result.Err].
+// may be down. Blocked partitions are not an error; see [Result.Err].
 func Demote(ctx context.Context, admin *cluster.Admin, d cluster.Demotion) (Result, error) {
 	if err := kafka.DemoteBroker.Check(admin.Version()); err != nil {
 		return Result{}, err
@@ -75,7 +75,7 @@ func Demote(ctx context.Context, admin *cluster.Admin, d cluster.Demotion) (Resu
 }
 
 // Enforce moves the demoted brokers last and their leadership away wherever that is due, as in a new topic. It sends no
-// request if nothing is due in v, a recent view. Blocked partitions are no error; see [Result.Err].
+// request if nothing is due in v, a recent view. Blocked partitions are not an error; see [Result.Err].
 func Enforce(ctx context.Context, admin *cluster.Admin, v cluster.View) (Result, error) {
 	if len(Pending(v)) == 0 {
 		return Result{}, nil

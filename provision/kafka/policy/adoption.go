@@ -54,7 +54,7 @@ func (c Change) checkAdoption(ctx context.Context, roll rolling.Roll) error {
 	return nil
 }
 
-// checkAdoptedVoters refuses to begin an adoption whose stack file lacks a working voter. Its nodes would restart with roles or
+// checkAdoptedVoters refuses to begin an adoption whose stack file omits a working voter. Its nodes would restart with roles or
 // bootstrap controllers that do not match the quorum.
 func (c Change) checkAdoptedVoters(ctx context.Context, roll rolling.Roll) error {
 	if !c.Spec.Adopt || !usesOnlyKRaft(c.Spec) {

@@ -28,7 +28,7 @@ type Machine struct {
 	Services      []Service `json:"services"`
 	// WrongMounts lists the data directories whose disk is not mounted, or that are on an unexpected mount.
 	WrongMounts []WrongMount `json:"wrongMounts,omitempty"`
-	// MissingReserves describes each data disk that lacks its reserve.
+	// MissingReserves describes each data disk whose reserve is missing.
 	MissingReserves []string `json:"missingReserves,omitempty"`
 	// MyID is the content of ZooKeeper's myid file. It is empty if there is no such file.
 	MyID string `json:"myid,omitempty"`
