@@ -150,6 +150,7 @@ var regressions = map[string]string{
 	"a stopped controller starts before a new broker":              "old-vault:7 add stop:m5 wipe:m6 repair",
 	"a recovery leaves a removed controller to ops up":             "dedicated:3 colocated up@29 wipe:m3 recover repair",
 	"the leader can leave right after another controller is back":  "dedicated:3 replace:m5 upgrade repair",
+	"a lost voter leaves first if its successor is only a broker":  "plain:10 add upgrade up@22:m1 voters voters repair",
 }
 
 func TestRegressions(t *testing.T) {

@@ -69,10 +69,11 @@ func (r Roll) CheckDepartures(during procedure.Kind) error {
 	return cmp.Or(replaced, removed)
 }
 
-// leavesForGood reports whether a node is leaving without a replacement.
+// leavesForGood reports whether a node is leaving without a replacement that takes over its vote.
 func (r Roll) leavesForGood(id int32) bool {
+	brokerOnly := r.Mode == ManagedVoters && slices.Contains(r.BrokerOnly, r.Machines()[id])
 	for _, l := range r.Leaving {
-		if l.ID == id && !l.Replaced {
+		if l.ID == id && (!l.Replaced || brokerOnly) {
 			return true
 		}
 	}
