@@ -151,6 +151,8 @@ var regressions = map[string]string{
 	"a recovery leaves a removed controller to ops up":             "dedicated:3 colocated up@29 wipe:m3 recover repair",
 	"the leader can leave right after another controller is back":  "dedicated:3 replace:m5 upgrade repair",
 	"a lost voter leaves first if its successor is only a broker":  "plain:10 add upgrade up@22:m1 voters voters repair",
+	"a broker that is unfenced after its gate can restart":         "four:12 security up@6 stop-all replace:m1 repair",
+	"a member's gate does not wait for a crashed broker":           "zookeeper:3 add up@1:m3 wait crash:m1 repair",
 }
 
 func TestRegressions(t *testing.T) {

@@ -58,6 +58,8 @@ type registration struct {
 	endpoints   []listener
 	fenced      bool
 	heartbeat   time.Time
+	// unfenced is when the broker was last unfenced.
+	unfenced time.Time
 }
 
 // logDir is a formatted log directory.

@@ -60,6 +60,8 @@ type unit struct {
 	// pid and started describe the current invocation.
 	pid     int
 	started time.Time
+	// requested is the time of the last start that was not one of systemd's automatic restarts.
+	requested time.Time
 	// restarts counts the automatic restarts. exited is the time of the last crash, while systemd waits to restart it.
 	restarts  int
 	exited    time.Time
@@ -149,6 +151,7 @@ func (s *state) startUnit(m *machine, name string) {
 	u := m.unit(name)
 	u.restarts, u.restartPending = 0, false
 	if !u.active || !u.exited.IsZero() {
+		u.requested = s.now
 		s.launch(m, name)
 	}
 }

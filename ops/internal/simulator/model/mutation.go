@@ -33,7 +33,9 @@ func describe(m Mutation) string {
 func (s *state) guarantees(m Mutation) (check func()) {
 	hadMajority, writable, short := s.hasNeededMajorities(), s.writablePartitions(), s.underReplicated()
 	n := s.servingBroker(m.Machine)
-	registered, cutOff := n != nil && s.unfenced(n.id) && s.controlled(), n != nil && s.cutOff(n)
+	// A broker that has just been unfenced was still down when its gate passed.
+	registered := n != nil && s.unfenced(n.id) && s.controlled() && s.now.Sub(s.cluster.brokers[n.id].unfenced) > detectionDelay
+	cutOff := n != nil && s.cutOff(n)
 	stopped := s.checkLeadership(m, n)
 	return func() {
 		if hadMajority && !s.hasNeededMajorities() {

@@ -148,7 +148,7 @@ func (s *state) heartbeat(n *node) {
 		s.cluster.brokers[n.id] = r
 	}
 	if r.heartbeat = s.now; r.fenced {
-		r.fenced, n.serving = false, true
+		r.fenced, r.unfenced, n.serving = false, s.now, true
 		s.commit("broker %d is unfenced", n.id)
 	}
 }

@@ -36,7 +36,7 @@ func (s *state) absences() (all []absence) {
 		for _, name := range nodeUnits {
 			if u := m.units[name]; u != nil && u.active {
 				if problem := s.notJoined(u.node, u.started); problem != "" {
-					all = append(all, absence{m.name, u.started, name + " " + problem})
+					all = append(all, absence{m.name, u.requested, name + " " + problem})
 				}
 			}
 		}
