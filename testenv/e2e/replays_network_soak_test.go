@@ -66,7 +66,7 @@ func (c procedureCluster) replayCut(t *testing.T) {
 	wantAll(t, c.wantRollRefused(t), "node-3 cannot reach broker 1 on node-1", "broker 2 on node-2", "check the firewalls")
 }
 
-// plain cut-link:m2 roll, for only that broker
+// plain cut-link:m2 roll, for only that broker, and then for only the one that it cannot reach
 func (c procedureCluster) replayCutLink(t *testing.T) {
 	const rule = "OUTPUT -d " + procedureSubnet + "13 -p tcp -m multiport --dports 9092,9093 -j DROP"
 	undo(t, c.machine(2), "iptables -w -D "+rule)
@@ -74,6 +74,7 @@ func (c procedureCluster) replayCutLink(t *testing.T) {
 	out := c.wantRollRefused(t, "--only", "node-2")
 	wantAll(t, out, "node-2 cannot reach broker 3 on node-3")
 	wantNone(t, out, "on node-1 at", "node-3 cannot reach")
+	wantAll(t, c.wantRollRefused(t, "--only", "node-3"), "node-2 cannot reach broker 3 on node-3")
 }
 
 // plain freeze:m3 wait roll, for only that broker

@@ -57,6 +57,7 @@ var hazardous = map[string]string{
 	"a controller waits for its connections":           "dedicated:1 cut-link:m5 wait ops_roll_--yes_--only=m4 fails=cannot_reach avoids=restart",
 	"a combined node waits for a majority":             noReplicas4 + "voters up freeze:m4 wait ops_roll_--yes_--only=m2 fails=voters avoids=restart",
 	"a cut-off broker keeps running":                   "plain:1 cut:m3 wait roll fails=cannot_reach avoids=restart",
+	"a broker that a peer cannot reach keeps running":  "plain:1 cut-link:m1 ops_roll_--yes_--only=m2 fails=m1_cannot_reach_broker_2 avoids=restart",
 	"a frozen voter fails the rolling restart":         "dedicated:1 restart>freeze:m5 ops_roll_--yes_--only=m4 fails=3005",
 	"a frozen voter fails the update":                  "dedicated:1 add m7:_start>freeze:m5 up fails=3005",
 	"an override keeps the minimum ISR":                "plain:1 lag:m3 wait" + rollAnyway + "_--only=m1 fails=ISR avoids=restart",

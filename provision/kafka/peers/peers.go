@@ -4,6 +4,7 @@
 package peers
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -82,6 +83,13 @@ func (all Endpoints) Without(machines ...string) Endpoints {
 	return all.filter(func(e Endpoint) bool { return !slices.Contains(machines, e.Machine) })
 }
 
+func (all Endpoints) machines() (names []string) {
+	for _, e := range all {
+		names = append(names, e.Machine)
+	}
+	return slices.Compact(slices.Sorted(slices.Values(names)))
+}
+
 // Link is the result of one attempt to connect from a machine.
 type Link struct {
 	From string
@@ -134,25 +142,19 @@ type Network struct {
 	Endpoints Endpoints
 	// On returns a declared or departing machine.
 	On func(machine string) remote.Runner
-	// Discarded names a machine that is about to be deleted. Its own connections are not tested, because it may be down.
+	// Discarded names a machine that is about to be deleted. Its connections are not tested, because it may be down.
 	Discarded string
 }
 
 // CheckStop tests the connections that the stop of a machine's node depends on. own is an error if the machine cannot reach
-// a running peer: a controlled shutdown then hangs, and the node cannot rejoin. voters is an error if the machine has a voter, and
-// the other voters cannot reach each other to elect a leader.
+// a running peer: a controlled shutdown then hangs, and the node cannot rejoin. It is also an error if a peer cannot reach the
+// node, whose partitions would stall once it leads them again. voters is an error if the machine has a voter, and the other
+// voters cannot reach each other to elect a leader.
 func (n Network) CheckStop(ctx context.Context, name string) (own, voters error) {
 	if len(n.Endpoints) == 0 {
 		return nil, nil
 	}
-	targets, all := map[string]Endpoints{name: n.Endpoints.Without(name)}, n.Endpoints.Controllers()
-	if others := all.Without(name); len(others) < len(all) {
-		for _, e := range others {
-			targets[e.Machine] = others.Without(e.Machine)
-		}
-	}
-	delete(targets, n.Discarded)
-	links, errs := n.dial(ctx, targets)
+	links, errs := n.dial(ctx, n.targets(name))
 	if err := errs[name]; err != nil && !errors.Is(err, machine.ErrNoBash) {
 		return fmt.Errorf("testing the connections of %s: %w", name, err), nil
 	}
@@ -164,7 +166,30 @@ func (n Network) CheckStop(ctx context.Context, name string) (own, voters error)
 	}
 	local, _ := n.dial(ctx, failed) // a machine that does not respond is down, which the other gates detect
 	broken := Broken(append(links, local...))
-	return explain(broken, func(l Link) bool { return l.From == name }), explain(broken, func(l Link) bool { return l.From != name && l.From != l.To.Machine })
+	outbound := explain(broken, func(l Link) bool { return l.From == name })
+	inbound := explain(broken, func(l Link) bool { return l.To.Machine == name })
+	return cmp.Or(outbound, inbound), explain(broken, func(l Link) bool { return l.From != name && l.To.Machine != name && l.From != l.To.Machine })
+}
+
+// targets returns the listeners that each machine must reach before a machine's node stops.
+func (n Network) targets(name string) map[string]Endpoints {
+	targets, peers := map[string]Endpoints{}, n.Endpoints.Without(name)
+	own := n.Endpoints.filter(func(e Endpoint) bool { return e.Machine == name })
+	if name != n.Discarded {
+		for _, e := range peers.Controllers() {
+			targets[e.Machine] = own.Controllers()
+		}
+		for _, e := range peers.filter(func(e Endpoint) bool { return !e.Controller }) {
+			targets[e.Machine] = own
+		}
+		targets[name] = peers
+	}
+	if voters := peers.Controllers(); len(own.Controllers()) > 0 {
+		for _, machine := range voters.machines() {
+			targets[machine] = slices.Concat(targets[machine], voters.Without(machine))
+		}
+	}
+	return targets
 }
 
 // dial connects from each machine to its targets, and returns the errors by machine.

@@ -50,7 +50,8 @@ func TestCheckStop(t *testing.T) {
 		"a peer is stopped":                {refused: "m1>m2 m2>m2 m3>m2"},
 		"a peer's machine is down":         {dropped: "m1>m2 m3>m2", down: "m2"},
 		"the other voters cannot elect":    {dropped: "m3>m2", voters: "m3 cannot reach controller 2 on m2 at m2.invalid:9093"},
-		"only the peers cannot connect":    {dropped: "m2>m1 m3>m1"},
+		"a peer cannot connect":            {dropped: "m3>m1", own: "m3 cannot reach broker 1 on m1 at m1.invalid:9092, controller 1 on m1 at m1.invalid:9093"},
+		"the node is stopped":              {refused: "m1>m1 m2>m1 m3>m1"},
 		"the machine itself does not work": {down: "m1", own: "testing the connections of m1"},
 	} {
 		t.Run(name, func(t *testing.T) {
