@@ -143,6 +143,16 @@ func TestDisplay_ShowsProgress(t *testing.T) {
 	})
 }
 
+func TestDisplay_ShowsCauseDuringStall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		condition := catchUp(func(int64) progress.Item { return progress.Item{Total: backlog} })
+		lines, _, _ := displayed(t, rollout.Rollout{After: func(ctx context.Context, _ string) error { return condition(ctx) }})
+		if line := lines[3]; !strings.Contains(line, "no progress for") || !strings.Contains(line, errLagging.Error()) {
+			t.Errorf("got %q, want the stall and the condition's error", line)
+		}
+	})
+}
+
 func TestDisplay_ShowsObstacle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		lines, _, err := displayed(t, rollout.Rollout{

@@ -75,7 +75,7 @@ func Await(ctx context.Context, stall time.Duration, condition func(context.Cont
 		idle := monitor.Idle(time.Now())
 		deadline.Reset(stall - idle)
 		if summary := monitor.Summary(); summary != "" && monitor.Stalled() {
-			err = &progressError{fmt.Sprintf("%s; no progress for %s", summary, idle.Round(time.Second)), err}
+			err = &progressError{fmt.Sprintf("%s; no progress for %s; %v", summary, idle.Round(time.Second), err), err}
 		} else if summary != "" {
 			err = &progressError{summary, err}
 		}
