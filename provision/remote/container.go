@@ -32,9 +32,9 @@ func (e *NoContainerError) hint(machine string) string {
 		return Unpause(machine)
 	}
 	if e.State == "stopped" {
-		return "`ops repair` starts it"
+		return "`ops repair` or `ops up` starts it"
 	}
-	return "`ops repair` creates and starts it"
+	return "`ops repair` or `ops up` creates and starts it"
 }
 
 // WithContainerCheck wraps d so that [Direct] checks whether a container is running before dialing it. state returns a

@@ -2,7 +2,6 @@ package roll
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 
@@ -11,6 +10,7 @@ import (
 	"weir/ops/internal/connection"
 	"weir/provision/fleet"
 	"weir/provision/health"
+	"weir/provision/hint"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/procedure"
@@ -164,7 +164,7 @@ func order(ctx context.Context, g fleet.Restarter, pending []string) ([]rollout.
 		for _, m := range pending {
 			turns = append(turns, rollout.Turn{Machine: m})
 		}
-		return turns, errors.Join(errors.New("cannot determine the restart order"), err)
+		return turns, hint.Wrap(fmt.Errorf("cannot determine the restart order: %w", err), "to find the cause, run `ops doctor`")
 	}
 	return turns, nil
 }

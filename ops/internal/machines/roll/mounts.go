@@ -2,13 +2,11 @@ package roll
 
 import (
 	"context"
-	"strings"
 
 	"github.com/cenkalti/backoff/v5"
 
 	"weir/ops/internal/connection"
 	"weir/provision/fleet"
-	"weir/provision/hint"
 	"weir/provision/mount"
 	"weir/provision/parallel"
 )
@@ -26,8 +24,7 @@ func checkMounts(ctx context.Context, s *connection.Session, machines ...string)
 func (p *Part) requireMounts(ctx context.Context, s *connection.Session) {
 	p.guard = mountGuard{p.guard, s}
 	if err := checkMounts(ctx, s, p.pending()...); err != nil {
-		cause, hints := hint.Split(hint.Message(err))
-		p.Hindrance = strings.Join(append([]string{cause}, hints...), "; ")
+		p.block(err)
 	}
 }
 

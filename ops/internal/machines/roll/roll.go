@@ -153,6 +153,12 @@ func (p Plan) Outcome() string {
 	return "every ZooKeeper server is serving requests"
 }
 
+// block sets the part's hindrance to an error and its hints.
+func (p *Part) block(err error) {
+	cause, hints := hint.Split(hint.Message(err))
+	p.Hindrance = strings.Join(append([]string{cause}, hints...), "; ")
+}
+
 // Blocker explains why the rolling restart cannot start now, or returns "" if it can.
 func (p Plan) Blocker() string {
 	var all []string
@@ -174,8 +180,7 @@ func (p *Plan) Consult(o procedure.Observation) {
 			continue
 		}
 		if err := o.Check(request); err != nil {
-			cause, hints := hint.Split(hint.Message(err))
-			p.Parts[i].Hindrance = strings.Join(append([]string{cause}, hints...), "; ")
+			p.Parts[i].block(err)
 		}
 	}
 }
@@ -297,7 +302,7 @@ func (p *Plan) inspect(ctx context.Context, s *connection.Session, part *Part, a
 	}
 	turns, err := order(ctx, part.guard, pending)
 	if err != nil && len(part.unreachable) == 0 { // with unreachable machines, the run waits for them instead
-		part.Hindrance = err.Error()
+		part.block(err)
 	}
 	part.Order = turns
 	return nil
