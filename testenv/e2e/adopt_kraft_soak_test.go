@@ -3,7 +3,11 @@
 package e2e
 
 import (
+	"bytes"
+	"context"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -122,6 +126,40 @@ func TestAdopt_DedicatedControllers_Soak(t *testing.T) {
 	p := h.wantNodesAdopted(t, kafka.DefaultVersion, "3 brokers, 3 dedicated controllers")
 	wantAll(t, p.mustOps(t, 0, "describe", "controller", "103", "--stack", adoptStack).stdout, famsHome+"/metadata")
 	wantLogLevelsApplied(t, p, adoptStack, h.machines, "103")
+}
+
+// The stack file is edited between the discovery and the first change, as by a user who declines the prompt.
+func TestAdopt_RefusesOmittedVoters_Soak(t *testing.T) {
+	h, p := newCombinedNodes(t, kafkaTree(t), 21, 22, 23), newTestProject(t)
+	h.seedTopic(t, "kept", keptMessages)
+	processes := func() (all []string) {
+		for _, m := range h.machines {
+			all = append(all, on(t, m, "pgrep -f ' [k]afka[.]Kafka '"))
+		}
+		return all
+	}
+	before, file := processes(), filepath.Join(p.dir, "Pulumi."+adoptStack+".yaml")
+	var found []byte
+	if err := killOpsWhen(t, p, func(context.Context) bool {
+		found, _ = os.ReadFile(file)
+		return bytes.Contains(found, []byte("weir:cluster"))
+	}, slices.Concat([]string{"adopt", adoptStack, "--yes"}, h.flags(t))...); err != nil {
+		t.Fatal(err)
+	}
+	editStackFile(t, p, adoptStack, func(_, k map[string]any) {
+		first := h.machines[0]
+		k["voters"], k["config"].(map[string]any)[kafka.VotersKey] = []string{first.Name}, "1@"+first.Address+":9093"
+	})
+	wantAll(t, p.mustOps(t, 1, "up", "--stack", adoptStack, "--yes").all(), "nodes [2 3] are voters", "declare its current roles")
+	if after := processes(); !slices.Equal(after, before) {
+		t.Errorf("the servers' processes are %v, were %v; want the same", after, before)
+	}
+	if err := os.WriteFile(file, found, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	wantAll(t, p.mustOps(t, 0, "up", "--stack", adoptStack, "--yes").all(), "is healthy")
+	p.mustOps(t, 0, "roll", "--stack", adoptStack, "--yes")
+	h.wantMessages(t, "kept", keptMessages)
 }
 
 // wantNodesAdopted adopts the cluster, upgrades it and converts its static quorum to a dynamic one, all under

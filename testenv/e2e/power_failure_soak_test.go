@@ -26,3 +26,16 @@ func TestPowerFailure_NoSilentDataLossInAnyRestartOrder_Soak(t *testing.T) {
 		})
 	}
 }
+
+// The broker with the stale disk is the preferred leader, and its machine's controller has all the metadata.
+func TestPowerFailure_StaleDiskWithDedicatedControllers_Soak(t *testing.T) {
+	k := newKraft(t, "4.4.0, controllers: {kraft-1: 3001, kraft-2: 3002, kraft-3: 3003}")
+	k.up(t, "--no-verify")
+	for run, back := range [][]int{{}, {0, 1}} {
+		c := powerCut{back: back, damaged: 2, old: true, dedicated: true}
+		if !t.Run(fmt.Sprint("back=", back), func(t *testing.T) { c.survive(t, k, run) }) {
+			return
+		}
+	}
+	k.mustOps(t, 0, "roll", "--stack", kraftStack, "--yes")
+}

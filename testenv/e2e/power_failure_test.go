@@ -9,6 +9,7 @@ import (
 
 	"github.com/IBM/sarama"
 
+	"weir/provision/kafka"
 	"weir/testenv"
 )
 
@@ -19,6 +20,15 @@ type powerCut struct {
 	// damaged is the index of the machine whose disk is empty, or stale if old is set.
 	damaged int
 	old     bool
+	// dedicated is true if each machine also runs a dedicated controller, whose disk is not damaged.
+	dedicated bool
+}
+
+func (c powerCut) units() string {
+	if c.dedicated {
+		return kafka.ControllerUnit + " " + kafka.Unit
+	}
+	return kafka.Unit
 }
 
 // brokerDisks lists every log directory that a newKraft broker may use.
@@ -57,7 +67,7 @@ func (c powerCut) survive(t *testing.T, k kraft, run int) {
 	}
 	h := existingCluster{machines: k.machines, brokers: k.brokers}
 	h.each(func(_ int, m testenv.Machine) {
-		on(t, m, "systemctl kill --signal KILL weir-kafka.service; systemctl stop weir-kafka.service")
+		on(t, m, "systemctl kill --signal KILL "+c.units()+"; systemctl stop "+c.units())
 	})
 	damage := "rm -rf " + brokerDisks
 	if c.old {
@@ -65,7 +75,7 @@ func (c powerCut) survive(t *testing.T, k kraft, run int) {
 	}
 	on(t, k.machines[c.damaged], damage)
 	for _, i := range c.back {
-		on(t, k.machines[i], "systemctl start weir-kafka.service")
+		on(t, k.machines[i], "systemctl start "+c.units())
 	}
 	if len(c.back) > 1 { // with a controller quorum, Kafka notices that the third broker is down
 		eventually(t, "the brokers that are back answer", func() bool { return len(leaders(k.brokers[c.back[0]], topics)) == len(topics) })

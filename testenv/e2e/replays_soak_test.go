@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"context"
+	"fmt"
 	"net"
 	"os/exec"
 	"path/filepath"
@@ -18,7 +19,7 @@ import (
 	"weir/provision/kafka"
 )
 
-// These tests replay scenarios of the simulator on real nodes. In the model, one update repairs each of them.
+// These tests replay scenarios of the simulator on real nodes. In the model, the printed hints repair each of them.
 
 // newReplay creates a plaintext cluster whose first three machines have brokers, and writes records to it.
 func newReplay(t *testing.T, machines int, keys string) procedureCluster {
@@ -115,4 +116,60 @@ func TestReplay_RevertKeepsPortsClosed_Soak(t *testing.T) {
 	if after := c.nodes().processes(t); !slices.Equal(after, before) {
 		t.Errorf("the brokers' processes are %v, were %v; want the same", after, before)
 	}
+}
+
+// dedicated snapshot:m1 up repair, after all nodes were killed. Kafka removes each broker that registers from the ISR, so the one
+// with the snapshot is left as the only candidate.
+func TestReplay_OldSnapshotDoesNotLead_Soak(t *testing.T) {
+	const dir = "/var/lib/weir/kafka"
+	c := newReplay(t, 6, newestKafka+", brokers: {node-1: 1, node-2: 2, node-3: 3}, controllers: {node-4: 3004, node-5: 3005, node-6: 3006}")
+	c.nodes().assign(t, map[string][]int32{"later": {1, 2, 3}})
+	on(t, c.machine(1), "cp -a "+dir+" "+dir+".old && touch -d '-1 hour' "+dir+".old/replication-offset-checkpoint")
+	produceNumbered(t, c.addresses(3, 9092), "later", keptMessages)
+	for n := 6; n >= 1; n-- { // without controllers, the brokers stay in the ISR
+		on(t, c.machine(n), "systemctl stop --no-block 'weir-kafka*'; systemctl kill --signal=KILL 'weir-kafka*'; systemctl stop 'weir-kafka*'")
+	}
+	on(t, c.machine(1), "rm -r "+dir+" && mv "+dir+".old "+dir)
+	out := c.expect(t, 1, "up", "--yes")
+	wantAll(t, out, "broker 1 would start on node-1 with stale data")
+	advice := uncleanAdvice.FindStringSubmatch(out)
+	if advice == nil {
+		t.Fatal("the error suggests no election")
+	}
+	c.mustOps(t, 0, append(strings.Fields(advice[1]), "--yes")...)
+	c.wantRepaired(t)
+	c.run(t, "roll", "--yes")
+	existingCluster{brokers: c.addresses(1, 9092)}.wantMessages(t, "later", keptMessages)
+}
+
+// plain replicas:1 up replicas:3 reassignments>kill up up
+func TestReplay_KilledChangeOfReplicationFactorResumes_Soak(t *testing.T) {
+	c := newReplay(t, 3, newestKafka)
+	declareReplicas := func(n int) {
+		c.declare(t, 3, newestKafka, fmt.Sprintf("topics: [{name: grown, partitions: 1, replicationFactor: %d, config: {min.insync.replicas: 1}}]", n))
+	}
+	declareReplicas(1)
+	c.run(t, "up", "--yes", "--no-verify")
+	producer := reassignCluster{brokers: c.addresses(3, 9092)}.producer(t)
+	if err := producer.SendMessages(filler("grown", 800<<20/fillerBytes)); err != nil { // two throttled copies take half a minute
+		t.Fatal(err)
+	}
+	admin, err := sarama.NewClusterAdmin(c.addresses(3, 9092), loadConfig())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer admin.Close()
+	copying := reassigning(admin, "grown")
+	declareReplicas(3)
+	c.killWhen(t, func(context.Context) bool { return copying() }, "up", "--yes", "--no-verify")
+	c.run(t, "up", "--yes", "--no-verify")
+	if copying() {
+		t.Error("ops up has exited with 0 during the copy")
+	}
+	if got := replicasOfTopic(t, admin, "grown"); len(got[0]) != 3 {
+		t.Errorf("the replicas are %v, want three", got)
+	}
+	c.run(t, "verify", "--only", "topics,partitions") // reports leftover throttles
+	c.run(t, "roll", "--yes")
+	c.wantRepaired(t)
 }
