@@ -121,5 +121,5 @@ func withoutNodes(text string) string { return nodeList.ReplaceAllString(text, "
 
 // conditional reports whether a step is skipped if it has nothing to do by then.
 func conditional(step string) bool {
-	return strings.HasPrefix(step, "wait for") || strings.HasPrefix(step, "delete ")
+	return strings.HasPrefix(step, "wait for") || strings.HasPrefix(step, "delete ") || strings.Contains(step, ", unless ")
 }

@@ -210,10 +210,11 @@ func (c Change) steps(p plan) (steps []fleet.Step, err error) {
 		steps = append(steps, admit("rolling restart: add the controller role to the brokers on %s, and add them to the quorum", p.join))
 	}
 	if len(p.refresh) > 0 {
-		steps = append(steps, fleet.Step{
-			Text:    "rolling restart: configure the brokers on " + phrase.List(p.refresh) + " with the addresses of the new controllers",
-			Restart: kafka.Unit, On: p.refresh, Gates: refreshGates{c.newGates(), p.bootstrap},
-		})
+		text := "rolling restart: configure the brokers on " + phrase.List(p.refresh) + " with the addresses of the new controllers"
+		if slices.ContainsFunc(p.refresh, func(name string) bool { return slices.Contains(p.join, name) }) {
+			text += ", unless the previous step has restarted them" // as it does if their other settings change too
+		}
+		steps = append(steps, fleet.Step{Text: text, Restart: kafka.Unit, On: p.refresh, Gates: refreshGates{c.newGates(), p.bootstrap}})
 	}
 	if len(p.swap) > 0 {
 		steps = append(steps, admit("rolling restart: on %s, replace the old controller with the new one, which takes over its port; "+
