@@ -153,6 +153,8 @@ var regressions = map[string]string{
 	"a lost voter leaves first if its successor is only a broker":  "plain:10 add upgrade up@22:m1 voters voters repair",
 	"a broker that is unfenced after its gate can restart":         "four:12 security up@6 stop-all replace:m1 repair",
 	"a member's gate does not wait for a crashed broker":           "zookeeper:3 add up@1:m3 wait crash:m1 repair",
+	"a departing controller's credentials outlast the others":      "dedicated:14 security up@36 replace:m5 revert enable-tls m4:_restart>kill up wait repair",
+	"a plan says that one restart can replace another":             "vault:14 rotate-ca@18 colocated colocated repair",
 }
 
 func TestRegressions(t *testing.T) {

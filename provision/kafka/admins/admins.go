@@ -101,11 +101,12 @@ func (c Clients) Admin(version kafka.Version, brokers []Broker, zookeeper []stri
 
 // ForChange returns an admin client for a change that may enable or disable authentication. If choose is
 // not nil, calling it selects a listener that is available on all brokers.
-func (c Clients) ForChange(version kafka.Version, now kafka.Declaration, previous []kafka.Spec) (admin *cluster.Admin, choose func(context.Context), err error) {
+func (c Clients) ForChange(version kafka.Version, now kafka.Declaration, previous []kafka.Declaration) (admin *cluster.Admin, choose func(context.Context), err error) {
 	spec := now.Spec
 	secured := spec // the spec, current or previous, that has an mTLS listener
 	unchanged := len(previous) > 0
-	for _, old := range previous {
+	for _, was := range previous {
+		old := was.Spec
 		if old.Security != nil && secured.Security == nil {
 			secured = old
 		}
@@ -123,7 +124,7 @@ func (c Clients) ForChange(version kafka.Version, now kafka.Declaration, previou
 		changing.Brokers = append(changing.Brokers, b.Address)
 	}
 	// The client is not shared, because the dialer tracks the progress of one change.
-	if admin, err = c.newAdmin(version, brokersOf(now, secured), spec.ZooKeeper, spec.Chroot, changing, c.controllerSources(now)...); err != nil {
+	if admin, err = c.newAdmin(version, brokersOf(now, secured), spec.ZooKeeper, spec.Chroot, changing, c.controllerSources(append([]kafka.Declaration{now}, previous...))...); err != nil {
 		return nil, nil, err
 	}
 	c.Cache.mu.Lock()
@@ -141,10 +142,16 @@ func brokersOf(d kafka.Declaration, listeners kafka.Spec) (all []Broker) {
 }
 
 // controllerSources returns the machines of the dedicated controllers, which get their certificates before any broker
-// does when authentication is enabled.
-func (c Clients) controllerSources(d kafka.Declaration) (all []login.Machine) {
-	for _, controller := range d.Spec.Controllers {
-		all = append(all, login.Machine{Runner: c.Fleet.Pool.On(d.Hosts[controller.Machine]), Config: d.Spec.ControllerFile()})
+// does when authentication is enabled. A departing controller keeps its certificate after all others have lost theirs.
+func (c Clients) controllerSources(declarations []kafka.Declaration) (all []login.Machine) {
+	listed := map[string]bool{}
+	for _, d := range declarations {
+		for _, controller := range d.Spec.Controllers {
+			if !listed[controller.Machine] {
+				listed[controller.Machine] = true
+				all = append(all, login.Machine{Runner: c.Fleet.Pool.On(d.Hosts[controller.Machine]), Config: d.Spec.ControllerFile()})
+			}
+		}
 	}
 	return all
 }

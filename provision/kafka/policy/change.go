@@ -178,7 +178,7 @@ func (c Change) roll() (rolling.Roll, func(context.Context), error) {
 	if spec.Phase() == kafka.Migrated { // some brokers may still be in ZooKeeper mode
 		mode = kafka.ZooKeeper
 	}
-	admin, choose, err := c.Clients.ForChange(version.In(mode), c.Declaration, previous)
+	admin, choose, err := c.Clients.ForChange(version.In(mode), c.Declaration, c.Previous)
 	if err != nil {
 		return rolling.Roll{}, nil, err
 	}
