@@ -67,6 +67,17 @@ func TestCanStop(t *testing.T) {
 	}
 }
 
+func TestCanStop_SuggestsStoppingOnlyHungMember(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		e := ensembleOf([]int{1, 2, 3}, map[int]fakeMember{1: {mode: "silent"}, 2: {}, 3: {mode: Leader}})
+		for machine, hung := range map[string]bool{"m1": true, "m3": false} {
+			if err := e.CanStop(t.Context(), machine); err == nil || strings.Contains(err.Error(), "systemctl stop "+Unit) != hung {
+				t.Errorf("%s: got %v, want an error that suggests stopping it: %t", machine, err, hung)
+			}
+		}
+	})
+}
+
 func TestCheck(t *testing.T) {
 	change := func(list []ProbeResult, f func([]ProbeResult)) []ProbeResult { f(list); return list }
 	for _, test := range []struct {

@@ -266,6 +266,12 @@ var expectations = map[string]func(result, *regexp.Regexp) error{
 		}
 		return r.passes(nil)
 	},
+	"omits": func(r result, text *regexp.Regexp) error {
+		if found := text.FindString(r.output); found != "" {
+			return violation(completes, "it printed %q", found)
+		}
+		return nil
+	},
 	"prints": func(r result, text *regexp.Regexp) error { return mentions(r.output, text) },
 }
 

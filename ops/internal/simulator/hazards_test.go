@@ -11,12 +11,14 @@ import (
 
 // The beginnings of several scenarios.
 const (
-	dualWrite   = "zookeeper:1 migrate up "
-	finalizing  = dualWrite + "drop-zookeeper 2*restart>kill finalize wait "
-	lostQuorum  = "plain:1 empty-quorum:m1 wait "
-	unmounted   = "plain:1 unmount:m2 unmount:m3 ops_disk_accept-mount_m2_--yes ops_disk_accept-mount_m3_--yes wait name-lost:m2 name-lost:m3 "
-	rollAnyway  = " ops_roll_--yes_--allow-under-replicated_--timeout=1s"
-	identified  = "plain:1 identify up "
+	dualWrite  = "zookeeper:1 migrate up "
+	finalizing = dualWrite + "drop-zookeeper 2*restart>kill finalize wait "
+	lostQuorum = "plain:1 empty-quorum:m1 wait "
+	unmounted  = "plain:1 unmount:m2 unmount:m3 ops_disk_accept-mount_m2_--yes ops_disk_accept-mount_m3_--yes wait name-lost:m2 name-lost:m3 "
+	rollAnyway = " ops_roll_--yes_--allow-under-replicated_--timeout=1s"
+	identified = "plain:1 identify up "
+	// m1 is the last leader, and the other brokers have crashed before it.
+	lastLeader  = "dedicated:1 late-election:m1 crash:m2 stop:m2 wait crash:m3 stop:m3 wait "
 	noReplicas4 = "four:1 drain "
 )
 
@@ -56,6 +58,7 @@ var hazardous = map[string]string{
 	"a controller waits for a majority":                "dedicated:1 freeze:m5 wait ops_roll_--yes_--only=m4 fails=voters avoids=restart",
 	"a controller waits for its connections":           "dedicated:1 cut-link:m5 wait ops_roll_--yes_--only=m4 fails=cannot_reach avoids=restart",
 	"a combined node waits for a majority":             noReplicas4 + "voters up freeze:m4 wait ops_roll_--yes_--only=m2 fails=voters avoids=restart",
+	"leadership returns without a warning":             "plain:1 roll succeeds omits=cannot_[^\\n]*continuing",
 	"a cut-off broker keeps running":                   "plain:1 cut:m3 wait roll fails=cannot_reach avoids=restart",
 	"a broker that a peer cannot reach keeps running":  "plain:1 cut-link:m1 ops_roll_--yes_--only=m2 fails=m1_cannot_reach_broker_2 avoids=restart",
 	"a frozen voter fails the rolling restart":         "dedicated:1 restart>freeze:m5 ops_roll_--yes_--only=m4 fails=3005",
@@ -90,6 +93,8 @@ var hazardous = map[string]string{
 	"a disk that is emptied at the prompt is noticed":   "dedicated:1 assign:m2 wait heap prompt>destroy-disks:m2 up fails=lone-m2 avoids=.",
 	"a rebuild needs room for the replicas":             "plain:1 empty:m2 tiny-disk:m2 wait up refused=m2",
 	"an old snapshot does not lead":                     "dedicated:1 stop:m2 wait crash:m3 stop:m3 wait snapshot:m1 start:m2 wait up fails=stale_data avoids=m1:_start",
+	"a last leader with all records is elected":         lastLeader + "crash:m1 stop:m1 wait start-all wait heap up succeeds",
+	"a last leader with an old snapshot is not elected": lastLeader + "snapshot:m1 start-all wait heap up fails=Kafka_will_elect_its_last_leader avoids=elect",
 	"an old snapshot starts last":                       "dedicated:1 stop-all snapshot:m1 up succeeds",
 	"old snapshots that the quorum needs start at once": "plain:1 colocated up stop:m1 stop:m2 wait wait age:m1 age:m2 stop:m3 up succeeds",
 	"an empty broker starts after the others":           "dedicated:1 stop:m2 stop:m3 stop:m1 empty:m1 up repair",

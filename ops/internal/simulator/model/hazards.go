@@ -26,10 +26,13 @@ const (
 	CorruptLog Defect = "corrupt-log"
 	// HungShutdown keeps the machine from rebooting.
 	HungShutdown Defect = "hung-shutdown"
+	// LateElection keeps the machine's broker from leading as the last known leader until a preferred election, for which Kafka
+	// can wait five minutes.
+	LateElection Defect = "late-election"
 )
 
 // Defects lists all defects.
-var Defects = []Defect{CrashLoop, SmallHeap, StrayFiles, CorruptLog, HungShutdown}
+var Defects = []Defect{CrashLoop, SmallHeap, StrayFiles, CorruptLog, HungShutdown, LateElection}
 
 // Locked is violated by a change to a machine whose lock has been lost.
 const Locked Invariant = "weir changes no machine after it has lost the lock"

@@ -187,7 +187,7 @@ func (s *state) electLeader(p *partition, nodes []*node) {
 	if len(candidates) == 0 {
 		candidates = p.elr
 	}
-	if len(candidates) == 0 {
+	if len(candidates) == 0 && !s.electsLate(p, nodes) {
 		candidates = p.lastKnown
 	}
 	for _, id := range p.replicas {
@@ -196,6 +196,15 @@ func (s *state) electLeader(p *partition, nodes []*node) {
 			return
 		}
 	}
+}
+
+// electsLate reports whether a partition's last known leader is running, and waits for a preferred election.
+func (s *state) electsLate(p *partition, nodes []*node) bool {
+	if len(p.lastKnown) == 0 || len(p.isr)+len(p.elr) > 0 {
+		return false
+	}
+	n := s.broker(p.lastKnown[0], nodes)
+	return n != nil && n.machine.defect == LateElection
 }
 
 func (s *state) makeLeader(p *partition, id int32, nodes []*node) {

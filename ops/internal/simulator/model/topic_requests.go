@@ -165,6 +165,9 @@ func (s *state) electPreferred(p *partition) int16 {
 		return unknownTopicOrPartition
 	case p.leader == p.replicas[0]:
 		return electionNotNeeded
+	case s.electsLate(p, s.nodes()) && s.unfenced(p.lastKnown[0]):
+		s.makeLeader(p, p.lastKnown[0], s.nodes())
+		return 0
 	case !slices.Contains(p.isr, p.replicas[0]) || !s.unfenced(p.replicas[0]):
 		return preferredLeaderNotAvailable
 	}
