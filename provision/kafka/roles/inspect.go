@@ -80,7 +80,8 @@ func (c Change) inspect(ctx context.Context, absent []string) (found installatio
 }
 
 // changesVersion reports whether the run changes the Kafka version. An upgrade that was reverted before it reached any
-// machine does not count, although the state keeps its declaration until an update has finished.
+// machine does not count, although the state keeps its declaration until an update has finished. Neither does a lost
+// machine that is being removed.
 func (c Change) changesVersion(ctx context.Context) bool {
 	if !slices.ContainsFunc(c.Previous, func(s kafka.Spec) bool { return s.Version != c.Spec.Version }) {
 		return false
@@ -92,7 +93,8 @@ func (c Change) changesVersion(ctx context.Context) bool {
 	return slices.Contains(parallel.Map(slices.Collect(maps.Keys(c.Roll.Disks)), func(name string) bool {
 		res, err := c.Roll.Disks[name].Machine.Run(ctx, script)
 		installed := strings.TrimSpace(string(res.Stdout))
-		return err != nil || installed != "" && installed != c.Spec.Release.Dir()
+		stays := slices.ContainsFunc(c.Spec.Nodes(), func(n kafka.Node) bool { return n.Machine == name })
+		return err != nil && stays || installed != "" && installed != c.Spec.Release.Dir()
 	}), true)
 }
 
