@@ -20,6 +20,7 @@ import (
 	"weir/provision/broker/login"
 	"weir/provision/certificate"
 	"weir/provision/fleet"
+	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/procedure"
@@ -176,6 +177,9 @@ func (e Encryption) tlsSteps(now map[string]*kafka.TLS) ([]fleet.Step, error) {
 			leave[b.Machine] = e.withKnownCertificates(current)
 		case !runs && used != nil && used.Certificates[b.Machine] != "":
 			leave[b.Machine] = used
+		case !runs && used != nil && s.TLS == nil && e.Roll.IsReplaced(b.ID):
+			return nil, backoff.Permanent(hint.Wrap(fmt.Errorf("cannot disable TLS while %s replaces another machine: it has no certificate, so the brokers that still use TLS could not replicate from it", b.Machine),
+				"restore kafka.tls and run `ops up`, then remove it and run `ops up` again"))
 		case !runs:
 			leave[b.Machine] = s.TLS
 		}

@@ -292,7 +292,7 @@ func (s Dedicated) canRemoveController(ctx context.Context, machine string) erro
 	declared := s.Machines()
 	for _, id := range slices.Sorted(maps.Keys(declared)) {
 		is, err := s.Admin.Settings(ctx, id, kafka.BootstrapControllersKey)
-		if err != nil && (s.isReplaced(id) || s.isUnused(ctx, id)) { // a new broker starts later, with the declared controllers
+		if err != nil && (s.IsReplaced(id) || s.isUnused(ctx, id)) { // a new broker starts later, with the declared controllers
 			continue
 		}
 		if err != nil {
@@ -304,11 +304,6 @@ func (s Dedicated) canRemoveController(ctx context.Context, machine string) erro
 		}
 	}
 	return nil
-}
-
-// isReplaced reports whether another machine takes over a broker's ID.
-func (s Dedicated) isReplaced(id int32) bool {
-	return slices.ContainsFunc(slices.Collect(maps.Values(s.Leaving)), func(l DepartingBroker) bool { return l.ID == id && l.Replaced })
 }
 
 // isUnused reports whether a broker is known to be neither registered nor assigned any replica.

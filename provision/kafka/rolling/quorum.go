@@ -69,6 +69,11 @@ func (r Roll) CheckDepartures(during procedure.Kind) error {
 	return cmp.Or(replaced, removed)
 }
 
+// IsReplaced reports whether another machine takes over a broker's ID.
+func (r Roll) IsReplaced(id int32) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(r.Leaving)), func(l DepartingBroker) bool { return l.ID == id && l.Replaced })
+}
+
 // leavesForGood reports whether a node is leaving without a replacement that takes over its vote.
 func (r Roll) leavesForGood(id int32) bool {
 	brokerOnly := r.Mode == ManagedVoters && slices.Contains(r.BrokerOnly, r.Machines()[id])
