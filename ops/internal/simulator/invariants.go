@@ -95,9 +95,12 @@ func (r *run) checkClaims() error {
 	if r.last.succeeded && r.settled && r.last.mutations > 0 && r.ended.unhealthy != nil {
 		return violation(complete, "%v", r.ended.unhealthy)
 	}
-	// An update may first have drained brokers, started a stopped cluster, or finished another resource.
+	// An update may first have drained brokers, started a stopped cluster, finished another resource, or uninstalled a removed
+	// machine that has returned.
+	machines := slices.Concat(r.file.machines(), r.applied.machines())
 	stages := func(m string) bool {
-		return fileStep.MatchString("weir: "+m) && strings.Contains(m, "/etc/weir/kafka/")
+		declared := slices.ContainsFunc(machines, func(n int) bool { return strings.HasPrefix(m, model.Name(n)+": ") })
+		return declared && fileStep.MatchString("weir: "+m) && strings.Contains(m, "/etc/weir/kafka/")
 	}
 	if i := slices.IndexFunc(r.ended.mutations, stages); i >= 0 && strings.Contains(r.last.message, "no changes were made") {
 		return violation(unchanged, "%s", r.ended.mutations[i])

@@ -155,6 +155,11 @@ var regressions = map[string]string{
 	"a member's gate does not wait for a crashed broker":           "zookeeper:3 add up@1:m3 wait crash:m1 repair",
 	"a departing controller's credentials outlast the others":      "dedicated:14 security up@36 replace:m5 revert enable-tls m4:_restart>kill up wait repair",
 	"a plan says that one restart can replace another":             "vault:14 rotate-ca@18 colocated colocated repair",
+	"a returned machine is uninstalled before a refusal":           "aged:11 off:m6 dedicated up on:m6 dedicated security stop-all repair",
+	"a lost machine is not taken for an upgraded one":              "aged:5 upgrade security up@19 revert colocated up@10:m4 repair",
+	"an upgrade can be reverted after a quorum recovery":           "dedicated:1 colocated up@25 replace:m2 upgrade up@18 lose:m3 repair",
+	"a lost broker is replaced before TLS is disabled":             "aged:2 tls up lose:m1 tls upgrade repair",
+	"a lost broker is replaced before a switch to TLS is reverted": "four:0 tls up@38:m1 tls repair",
 }
 
 func TestRegressions(t *testing.T) {
