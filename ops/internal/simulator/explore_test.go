@@ -352,5 +352,7 @@ func (f *findings) add(t *testing.T, s *session, err error) {
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		f.shortest[found.kind()] = found
+	} else {
+		t.Logf("also found: %s", strings.Join(found.actions, " ")) // the same error can have another cause
 	}
 }
