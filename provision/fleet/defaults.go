@@ -45,7 +45,7 @@ func (DefaultPlanner) Without(_ context.Context, _ []string, plans map[string]ma
 func (DefaultPlanner) Steps(context.Context) ([]Step, error) { return nil, nil }
 
 // FinalSteps returns no steps.
-func (DefaultPlanner) FinalSteps(context.Context, []string) (map[string][]machine.Step, error) {
+func (DefaultPlanner) FinalSteps(context.Context, []machine.Plan) (map[string][]machine.Step, error) {
 	return nil, nil
 }
 

@@ -52,8 +52,8 @@ type Planner interface {
 	// step is applied before Steps is called again, because leadership may have moved.
 	Steps(ctx context.Context) ([]Step, error)
 	// FinalSteps returns the Finish steps that Healthy would perform, for display in a plan, keyed by machine or
-	// by "" for the cluster. It assumes that the machines in restarted have been restarted by then.
-	FinalSteps(ctx context.Context, restarted []string) (map[string][]machine.Step, error)
+	// by "" for the cluster. It assumes that the plans in restarts have been applied by then.
+	FinalSteps(ctx context.Context, restarts []machine.Plan) (map[string][]machine.Step, error)
 }
 
 // Gates control one step of a change. Services that are not running, such as on new machines or after a crash,

@@ -266,7 +266,13 @@ func (p *Plan) arrange(ctx context.Context, g Guard) error {
 			return err
 		}
 	}
-	last, err := g.FinalSteps(ctx, pending)
+	var restarts []machine.Plan
+	for _, m := range p.Machines {
+		if slices.Contains(pending, m.Machine) {
+			restarts = append(restarts, m.Plan)
+		}
+	}
+	last, err := g.FinalSteps(ctx, restarts)
 	for i, m := range p.Machines {
 		p.Machines[i].Steps = append(m.Steps, last[m.Machine]...)
 	}

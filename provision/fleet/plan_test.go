@@ -53,8 +53,16 @@ func (o ordering) Order(context.Context, []string) ([]rollout.Turn, error) { ret
 
 func (ordering) Conditions() rollout.Conditions { return rollout.Conditions{Before: "all is well"} }
 
-func (ordering) FinalSteps(_ context.Context, restarted []string) (map[string][]machine.Step, error) {
-	return map[string][]machine.Step{"a": {{Phase: machine.Finish, Kind: "setting", Target: strings.Join(restarted, ",")}}}, nil
+func (ordering) FinalSteps(_ context.Context, restarts []machine.Plan) (map[string][]machine.Step, error) {
+	return map[string][]machine.Step{"a": {{Phase: machine.Finish, Kind: "setting", Target: strings.Join(machinesIn(restarts), ",")}}}, nil
+}
+
+func machinesIn(plans []machine.Plan) (names []string) {
+	for _, p := range plans {
+		names = append(names, p.Machine)
+	}
+	slices.Sort(names)
+	return names
 }
 
 func TestPlan_ListsRestartOrder(t *testing.T) {

@@ -103,6 +103,6 @@ func (r *recorder) Order(_ context.Context, pending []string) (turns []rollout.T
 	return turns, r.note("Order", pending)
 }
 
-func (r *recorder) FinalSteps(_ context.Context, restarted []string) (map[string][]machine.Step, error) {
-	return nil, r.note("FinalSteps", restarted)
+func (r *recorder) FinalSteps(_ context.Context, restarts []machine.Plan) (map[string][]machine.Step, error) {
+	return nil, r.note("FinalSteps", machinesIn(restarts))
 }

@@ -7,13 +7,15 @@ import (
 	"slices"
 
 	"weir/provision/kafka"
+	"weir/provision/kafka/loglevel"
 	"weir/provision/kafka/rebuild"
 	"weir/provision/machine"
 	"weir/provision/parallel"
 )
 
 // FinalSteps predicts the dynamic updates that are applied to the running brokers at the end of a change.
-func (r Roll) FinalSteps(ctx context.Context, restarted []string) (map[string][]machine.Step, error) {
+func (r Roll) FinalSteps(ctx context.Context, restarts []machine.Plan) (map[string][]machine.Step, error) {
+	restarted, controllers := restartedNodes(restarts)
 	all, names := map[string][]machine.Step{}, slices.Sorted(maps.Keys(r.Brokers))
 	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(restarted, name) })
 	for i, files := range parallel.Map(names, func(name string) map[string]string { return r.staleKeyStores(ctx, r.Brokers[name]) }) {
@@ -35,12 +37,15 @@ func (r Roll) FinalSteps(ctx context.Context, restarted []string) (map[string][]
 	if err != nil {
 		return all, err
 	}
-	for _, n := range r.compareLogLevels(ctx, restarted) {
+	r.Logging.Nodes = slices.DeleteFunc(slices.Clone(r.Logging.Nodes), func(n loglevel.Node) bool {
+		return n.Dedicated && slices.Contains(controllers, n.Machine) || !n.Dedicated && slices.Contains(restarted, n.Machine)
+	})
+	for _, n := range r.compareLogLevels(ctx, nil) {
 		if steps := n.steps(); len(steps) > 0 {
 			all[n.Machine] = append(all[n.Machine], steps...)
 		}
 	}
-	if len(restarted) > 0 {
+	if len(restarts) > 0 {
 		if err := r.CheckQuorumConversion(ctx); err != nil {
 			return all, err
 		}
@@ -53,6 +58,21 @@ func (r Roll) FinalSteps(ctx context.Context, restarted []string) (map[string][]
 		all[""] = append(all[""], rebuild.FinalStep(id))
 	}
 	return all, err
+}
+
+// restartedNodes returns the machines whose broker, and whose dedicated controller, does not keep running. A machine with both
+// can restart only one of them.
+func restartedNodes(restarts []machine.Plan) (brokers, controllers []string) {
+	for _, p := range restarts {
+		broker, controller := p.StartsUnit(kafka.Unit), p.StartsUnit(kafka.ControllerUnit)
+		if broker || !controller {
+			brokers = append(brokers, p.Machine)
+		}
+		if controller || !broker {
+			controllers = append(controllers, p.Machine)
+		}
+	}
+	return brokers, controllers
 }
 
 // SettingSteps returns the steps that set dynamic configs on a running broker.
