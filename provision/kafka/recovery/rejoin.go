@@ -149,7 +149,9 @@ func (r *run) addVoters(ctx context.Context) error {
 			return err
 		}
 		if err := roll.EnsureVoters(ctx, v); err != nil {
-			return err
+			// Like a broker in startSurvivors, a dedicated controller cannot start with a vote for itself.
+			dedicated := filter(voters, func(n *NodeState) bool { return !n.Broker && !n.Lost })
+			return errors.Join(err, parallel.Each(dedicated, func(n *NodeState) error { return n.disk.ClearOwnVote(ctx, v, n.ID) }))
 		}
 		for _, n := range voters {
 			if !v.Follows(n.ID) {
