@@ -104,9 +104,10 @@ func (r Roll) checkOthersRun(v cluster.View, interrupted []string) error {
 		if !old.OldRunning || !old.NewRunning { // NewRunning only means that its ID is registered
 			continue
 		}
+		_, noMajority := v.CanStopController(int32(old.ID))
 		for _, machine := range slices.Sorted(maps.Keys(r.Brokers)) {
 			id := r.Brokers[machine]
-			if _, registered := v.Brokers[id]; !registered && holdsReplicas(v, id) {
+			if _, registered := v.Brokers[id]; !registered && (holdsReplicas(v, id) || v.Votes(id) && len(noMajority) > 0) {
 				return hint.Wrap(fmt.Errorf("cannot replace %s while the broker on %s is down", old.Machine, machine),
 					"add %s back to the stack file, run `ops up`, then replace it again", old.Machine)
 			}
