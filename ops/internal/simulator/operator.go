@@ -62,10 +62,12 @@ var remedies = []remedy{
 		return []string{"up"}
 	}},
 	edit("revert kafka.version|set kafka.version back", func(f *stackFile, applied stackFile) { f.version = applied.version }),
-	{regexp.MustCompile("add m([0-9]+) back to the stack file"), func(s *session, match []string) []string {
+	{regexp.MustCompile("add (m[0-9]+(?:, m[0-9]+)*) back to the stack file"), func(s *session, match []string) []string {
 		s.log("(the operator follows %q)", match[0])
-		old, _ := strconv.Atoi(match[1])
-		s.file = s.file.withSuccessor(old, 0)
+		for _, name := range machineName.FindAllString(match[1], -1) {
+			old, _ := strconv.Atoi(name[1:])
+			s.file = s.file.withSuccessor(old, 0)
+		}
 		return []string{"up"}
 	}},
 	{regexp.MustCompile("set replaces: m([0-9]+) on machine m([0-9]+)"), func(s *session, match []string) []string {
@@ -119,13 +121,13 @@ func (s *session) keepMachine(match []string) []string {
 	return []string{"up"}
 }
 
-// declareVoter restores the latest stack file with which an update began and that has a node.
+// declareVoter restores the latest stack file with which an update began and that has a node. It keeps the replacements.
 func (s *session) declareVoter(match []string) []string {
 	s.log("(the operator follows %q)", match[2])
 	id, _ := strconv.Atoi(match[1])
 	for _, f := range slices.Backward(s.history) {
 		if layoutOf(f.declare().inventory).Voters[int32(id)] != "" {
-			s.file = s.withRepairs(f, s.file)
+			s.revert(func(edited *stackFile) { *edited = f })
 			break
 		}
 	}

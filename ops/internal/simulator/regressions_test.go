@@ -161,6 +161,10 @@ var regressions = map[string]string{
 	"a lost broker is replaced before TLS is disabled":              "aged:2 tls up lose:m1 tls upgrade repair",
 	"a lost broker is replaced before a switch to TLS is reverted":  "four:0 tls up@38:m1 tls repair",
 	"a plan has the broker's steps if only its controller restarts": "secured:7 colocated up renew",
+	"three replacements can be reduced to one":                      "four:15 replace:m1 replace:m4 replace:m2 repair",
+	"a recovery clears a dedicated controller's vote for itself":    "aged:8 dedicated up@26 replace:m3 finalize@16:m1 repair",
+	"a voter can be declared again during a replacement":            "old:7 add heap up@27 replace:m2 revert up@12 lose:m3 repair",
+	"a replacement names a stopped voter that has no replicas":      "encrypted:9 add up replace:m1 empty:m5 repair",
 }
 
 func TestRegressions(t *testing.T) {
