@@ -58,7 +58,8 @@ func (d *differ) touch(path string) {
 }
 
 // markers adds restart-pending markers before any watched file is changed. If a run is interrupted between the
-// change and the restart, the marker tells the next run to restart the service.
+// change and the restart, the marker tells the next run to restart the service. That includes a crashed service, which systemd
+// may start with its old files.
 func (d *differ) markers() {
 	for _, f := range d.want.AllFiles() {
 		if diff, rewrite := d.fileDiff(f); diff != "" && rewrite && !live(f, d.is.Files[f.Path]) {
@@ -71,7 +72,7 @@ func (d *differ) markers() {
 		}
 	}
 	for _, v := range d.want.Services {
-		if is := d.is.Services[v.Unit]; !v.Stopped && is.Running() && !is.RestartPending && d.watchChanged(v) {
+		if is := d.is.Services[v.Unit]; !v.Stopped && (is.Running() || is.Sub == "auto-restart") && !is.RestartPending && d.watchChanged(v) {
 			d.add(Step{Phase: Switch, Action: Create, Kind: "mark", Target: v.Unit, Detail: "restart pending", service: &v})
 		}
 	}
