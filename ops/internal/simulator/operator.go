@@ -121,13 +121,17 @@ func (s *session) keepMachine(match []string) []string {
 	return []string{"up"}
 }
 
-// declareVoter restores the latest stack file with which an update began and that has a node. It keeps the replacements.
+// declareVoter restores the latest stack file with which an update began and that has a node. It keeps the replacements
+// that have begun.
 func (s *session) declareVoter(match []string) []string {
 	s.log("(the operator follows %q)", match[2])
 	id, _ := strconv.Atoi(match[1])
 	for _, f := range slices.Backward(s.history) {
 		if layoutOf(f.declare().inventory).Voters[int32(id)] != "" {
-			s.revert(func(edited *stackFile) { *edited = f })
+			for old, successor := range s.begun.successors {
+				f = f.withSuccessor(old, successor)
+			}
+			s.file = s.withRepairs(f, s.file)
 			break
 		}
 	}
