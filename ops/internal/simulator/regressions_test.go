@@ -166,6 +166,7 @@ var regressions = map[string]string{
 	"a voter can be declared again during a replacement":             "old:7 add heap up@27 replace:m2 revert up@12 lose:m3 repair",
 	"a replacement names a stopped voter that has no replicas":       "encrypted:9 add up replace:m1 empty:m5 repair",
 	"a crashed broker that starts with its old files restarts later": "aged:1 security up@15 empty:m2 up@8 repair",
+	"a reverted role change clears a former voter's vote":            "plain:14 colocated up@14 stop-all revert replace:m3 repair",
 }
 
 func TestRegressions(t *testing.T) {

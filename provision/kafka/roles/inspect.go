@@ -31,7 +31,8 @@ const maxInstalledBytes = 8 << 10
 type installation struct {
 	// mismatched lists the machines whose files have other roles than the declared ones.
 	mismatched []string
-	// ownVote lists the machines whose brokers have voted for themselves, and are installed or declared as brokers only.
+	// ownVote lists the machines whose brokers have voted for themselves, and may have left the quorum: they are installed or
+	// declared as brokers only, or a role change is unfinished.
 	ownVote []string
 	// migrating is true if the cluster uses ZooKeeper, or a broker still knows the temporary controllers of a migration.
 	migrating bool
@@ -66,7 +67,7 @@ func (c Change) inspect(ctx context.Context, absent []string) (found installatio
 		if combined != declaredVoter || separate && !c.Spec.HasDedicated() {
 			found.mismatched = append(found.mismatched, brokers[i].Machine)
 		}
-		if len(lines) > 3 && lines[3] != "" && (!combined || !declaredVoter) {
+		if len(lines) > 3 && lines[3] != "" && (!combined || !declaredVoter || c.switched()) {
 			found.ownVote = append(found.ownVote, brokers[i].Machine)
 		}
 		if c.Spec.ControllerPort != kafka.MigrationPort && strings.Contains(bootstrap+",", ":"+strconv.Itoa(kafka.MigrationPort)+",") {

@@ -110,8 +110,12 @@ func (c Change) OnlyRepairs(ctx context.Context, absent []string) bool {
 }
 
 func (c Change) differs(installed installation) bool {
-	switched := slices.ContainsFunc(c.Previous, func(s kafka.Spec) bool { return s.HasDedicated() != c.Spec.HasDedicated() })
-	return !installed.migrating && (switched || len(installed.mismatched) > 0)
+	return !installed.migrating && (c.switched() || len(installed.mismatched) > 0)
+}
+
+// switched reports whether only one of the declared spec and a previous one has dedicated controllers.
+func (c Change) switched() bool {
+	return slices.ContainsFunc(c.Previous, func(s kafka.Spec) bool { return s.HasDedicated() != c.Spec.HasDedicated() })
 }
 
 // mayStrand reports whether departing nodes could be the only bootstrap controllers that a broker-only node knows.
