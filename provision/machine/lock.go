@@ -75,6 +75,8 @@ func Acquire(ctx context.Context, r remote.Runner, holder string) (*Lock, error)
 		defer close(l.ended)
 		_, l.err = r.Run(ctx, remote.Script{
 			Step: "lock", Root: true, Stdin: stdin, Text: lockScript(holder),
+			// The machine has released the lock by then, so Lost must not wait for the next heartbeat.
+			OnExit: func() { _ = beats.Close() },
 			Line: func(line string) {
 				select {
 				case firstLine <- line:

@@ -1,15 +1,43 @@
 package machine
 
 import (
+	"errors"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"golang.org/x/crypto/ssh"
+
+	"weir/provision/remote/remotetest"
 	"weir/testenv/golden"
 )
 
 func TestLockScript(t *testing.T) {
 	golden.Compare(t, "lock.sh", lockScript("anna's run\non desk $(reboot) \x1b[31m"))
+}
+
+func TestLock_IsLostAsSoonAsItsScriptExits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server := remotetest.Start(t, remotetest.Config{Listener: remotetest.NewListener("a.invalid:22")})
+		exit := make(chan struct{})
+		server.InjectFault(func(channel ssh.Channel, _ <-chan struct{}) {
+			_, _ = channel.Write([]byte("locked\n"))
+			<-exit
+			_, _ = channel.SendRequest("exit-status", false, ssh.Marshal(struct{ Code uint32 }{137}))
+		})
+		lock, err := Acquire(t.Context(), remotetest.Dial(t, server), "a test")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer lock.Release()
+		synctest.Wait() // until the session waits for a heartbeat
+		close(exit)
+		synctest.Wait() // the clock does not advance
+		if _, lost := errors.AsType[*LockLostError](lock.Lost()); !lost {
+			t.Errorf("got %v, want a lost lock", lock.Lost())
+		}
+	})
 }
 
 func TestParseLocked(t *testing.T) {

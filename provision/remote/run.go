@@ -46,7 +46,7 @@ func (c *Client) Run(ctx context.Context, s Script) (Result, error) {
 	command, input := how.load(s, tag)
 	return c.exec(ctx, task{
 		step: s.Step, command: command, shown: how.shown(), become: how, tag: tag,
-		input: input, limit: limit, line: s.Line,
+		input: input, limit: limit, line: s.Line, onExit: s.OnExit,
 	})
 }
 
@@ -73,6 +73,7 @@ type task struct {
 	input   io.Reader
 	limit   int64
 	line    func(string)
+	onExit  func()
 }
 
 // exec runs a task. Cancellation of ctx and an exceeded output limit both stop it through a single derived

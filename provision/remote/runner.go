@@ -59,6 +59,9 @@ type Script struct {
 	// Line, if set, is called with each line of stdout as it arrives, without the newline. Result.Stdout is
 	// then empty.
 	Line func(line string)
+	// OnExit, if set, is called when the script's session has ended, before Run waits for a pending read of Stdin.
+	// A caller whose Stdin blocks can close it here, so that Run returns without delay.
+	OnExit func()
 }
 
 // DefaultLimit is the default maximum size of a script's stdout in bytes. It is many times the size of an

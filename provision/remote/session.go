@@ -80,6 +80,9 @@ func (s *session) wait(ctx context.Context) error {
 	select {
 	case err := <-s.ended:
 		s.client.discard(s.ssh, false)
+		if s.task.onExit != nil {
+			s.task.onExit()
+		}
 		s.awaitInput(ctx)
 		return s.client.endOf(ctx, err)
 	case <-s.client.done:
