@@ -152,6 +152,8 @@ func Gates(write func(Entry)) func(rollout.Event) {
 type Roll struct {
 	// Component is "zookeeper" or "kafka".
 	Component string `json:"component"`
+	// Unit is the systemd unit to restart. It is empty for a rolling reboot.
+	Unit string `json:"unit,omitempty"`
 	// Wanted are the machines to restart, sorted.
 	Wanted []string `json:"wanted"`
 	// Began maps each machine to the systemd invocation ID of its service at the start of the rolling restart.

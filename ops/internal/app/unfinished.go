@@ -13,9 +13,11 @@ import (
 	"weir/provision/inventory"
 	"weir/provision/kafka/procedure"
 	"weir/provision/kafka/recovery"
+	"weir/provision/parallel"
 	"weir/provision/remote"
 	"weir/provision/runlog"
 	"weir/provision/timeout"
+	"weir/provision/unit"
 )
 
 // checkpointTimeout bounds the search for the checkpoint of a quorum recovery or the record of a rolling restart.
@@ -64,17 +66,34 @@ func (a *App) Rolls(s *connection.Session) record.Store {
 }
 
 // InterruptedRoll returns the command that resumes the last unfinished rolling restart, or "". It ignores one
-// that is running on this host.
+// that is running on this host, and one that an update has superseded.
 func (a *App) InterruptedRoll(ctx context.Context, s *connection.Session) string {
 	ctx, cancel := timeout.Limit(ctx, checkpointTimeout)
 	defer cancel()
 	store := a.Rolls(s)
 	for _, r := range store.Read(ctx).Rolls {
-		if !slices.ContainsFunc(store.Logged, func(run runlog.Run) bool { return run.ID == r.Run && run.Outcome == runlog.Running }) {
+		running := slices.ContainsFunc(store.Logged, func(run runlog.Run) bool { return run.ID == r.Run && run.Outcome == runlog.Running })
+		if !running && !(allRestarted(ctx, s, r.Roll) && a.UpdatedSince(ctx, r.Since)) {
 			return r.Resume
 		}
 	}
 	return ""
+}
+
+// allRestarted reports whether the unit of a rolling restart has been restarted on all of its machines since it began.
+func allRestarted(ctx context.Context, s *connection.Session, r runlog.Roll) bool {
+	return r.Unit != "" && !slices.Contains(parallel.Map(r.Wanted, func(machine string) bool {
+		p, err := unit.Inspect(ctx, s.On(machine), r.Unit)
+		return err == nil && p.Runs() && p.Invocation != r.Began[machine]
+	}), false)
+}
+
+// UpdatedSince reports whether any operator has begun and completed an update since a time.
+func (a *App) UpdatedSince(ctx context.Context, since time.Time) bool {
+	runs, _ := a.Runs(ctx) // without them, a rolling restart counts as unfinished
+	return slices.ContainsFunc(runs, func(r runlog.Run) bool {
+		return r.Outcome == runlog.Done && strings.HasPrefix(r.Command, "up") && r.Started.After(since)
+	})
 }
 
 // Unfinished observes the unfinished procedures of a session's cluster.

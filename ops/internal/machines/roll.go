@@ -195,7 +195,7 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 			})
 		}
 	}
-	earlier := roll.History{Record: a.Rolls(s).Read(ctx), UpdatedSince: func(since time.Time) bool { return a.updatedSince(ctx, since) }}
+	earlier := roll.History{Record: a.Rolls(s).Read(ctx), UpdatedSince: func(since time.Time) bool { return a.UpdatedSince(ctx, since) }}
 	plan, err := roll.Prepare(ctx, s, brokers, f.Options, earlier, a.Console.Now())
 	var rejected roll.Rejected
 	if errors.As(err, &rejected) {
@@ -233,14 +233,6 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 		return a.WithReceipt(ctx, s.Cluster.Kafka, brokers.Admin, nil, log, a.Println, func(w *probe.Probe) error {
 			return a.runRoll(ctx, s, plan, f, w, log)
 		})
-	})
-}
-
-// updatedSince reports whether any operator has begun and completed an update since a time.
-func (a commands) updatedSince(ctx context.Context, since time.Time) bool {
-	runs, _ := a.Runs(ctx) // without them, the plan says that nothing is left to restart
-	return slices.ContainsFunc(runs, func(r runlog.Run) bool {
-		return r.Outcome == runlog.Done && strings.HasPrefix(r.Command, "up") && r.Started.After(since)
 	})
 }
 

@@ -331,3 +331,27 @@ func TestBatches_Procedures(t *testing.T) {
 		})
 	}
 }
+
+func TestRoll_IsUnfinishedUntilUpdateHasRestartedEveryBroker(t *testing.T) {
+	s := inRacks(t, stackFile{version: "4.3.2", brokers: numbered(1, 3), controllers: []int{10}})
+	wantResume := func(when, want string) {
+		t.Helper()
+		watch(t, s, func(ctx context.Context, r *run) error {
+			session, err := r.app().Session(ctx)
+			if err != nil {
+				return err
+			}
+			defer session.Close()
+			if got := r.app().InterruptedRoll(ctx, session); got != want {
+				t.Errorf("%s: got the command %q, want %q", when, got, want)
+			}
+			return nil
+		}, nil).succeeded(t)
+	}
+	killedAfter(t, s, (&rollRuns{}).run, 1)
+	watch(t, s, commands["up"], nil).succeeded(t)
+	wantResume("after an update without restarts", "ops roll")
+	edits["heap"](s)
+	watch(t, s, commands["up"], nil).succeeded(t)
+	wantResume("after an update with restarts", "")
+}

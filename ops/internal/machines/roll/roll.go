@@ -216,6 +216,7 @@ func Prepare(ctx context.Context, s *connection.Session, brokers *Brokers, o Opt
 			group, _, _ := groupOf(component)
 			part.guard = group.Guard(s)
 		}
+		part.began.Unit = part.Unit
 		if part.Unit != "" {
 			part.guard = failFast{part.guard, s, part.Unit}
 		}

@@ -85,18 +85,19 @@ func (s Store) Read(ctx context.Context) Record {
 		}
 	}
 	newest = s.withLogged(newest)
-	newest.Rolls = slices.DeleteFunc(newest.Rolls, func(r Roll) bool { return s.Now().Sub(r.Since) > runlog.Resumable || !r.printable() })
+	newest.Rolls = slices.DeleteFunc(newest.Rolls, func(r Roll) bool { return s.Now().Sub(r.Since) > runlog.Resumable || !r.valid() })
 	return newest
 }
 
 var (
 	resumeCommand = regexp.MustCompile(`^(ops roll( --[a-z-]+( '?[\pL\pN_.,-]+'?)?)*)?$`)
 	runID         = regexp.MustCompile(`^[\w.-]{0,64}$`)
+	unitName      = regexp.MustCompile(`^(\w[\w.-]*)?$`)
 )
 
-// printable keeps a machine from making weir suggest any other command.
-func (r Roll) printable() bool {
-	return resumeCommand.MatchString(r.Resume) && runID.MatchString(r.Run)
+// valid keeps a machine from making weir suggest any other command, or pass options to systemctl.
+func (r Roll) valid() bool {
+	return resumeCommand.MatchString(r.Resume) && runID.MatchString(r.Run) && unitName.MatchString(r.Unit)
 }
 
 // withLogged adds the rolling restarts that have begun on this workstation since the record was written, and are unfinished.

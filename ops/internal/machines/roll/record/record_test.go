@@ -79,8 +79,8 @@ func TestStore_NewestCopyWinsDespiteSlowClock(t *testing.T) {
 }
 
 func TestStore_IgnoresUnusableRolls(t *testing.T) {
-	s, forged := storeIn(t.TempDir(), ""), rollOf("forged", 0, "b")
-	forged[0].Resume = "ops roll; ops down"
+	s, forged := storeIn(t.TempDir(), ""), append(rollOf("forged", 0, "b"), rollOf("option", 0, "c")...)
+	forged[0].Resume, forged[1].Unit = "ops roll; ops down", "--host=other"
 	check(t, s.Begin(t.Context(), append(rollOf("old", 25*time.Hour, "a"), forged...)))
 	wantRuns(t, s, "")
 	check(t, s.Begin(t.Context(), rollOf("r", 0, "a")))
