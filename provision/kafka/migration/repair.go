@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 
+	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/rolling"
 )
@@ -26,6 +27,15 @@ func (m Migration) MayLeave(ctx context.Context, unreachable, interrupted []stri
 	m.Roll.Leaving = maps.Clone(m.Roll.Leaving)
 	maps.DeleteFunc(m.Roll.Leaving, func(_ string, l rolling.DepartingBroker) bool { return l.Down && !registered[l.ID] })
 	return m.Roll.MayLeave(ctx, unreachable, interrupted)
+}
+
+// Finish completes a change that has no migration steps left. An interrupted run may have rebuilt a migration controller
+// without making it a voter.
+func (m Migration) Finish(ctx context.Context) error {
+	if m.Spec.Phase() == kafka.Migrated {
+		return m.newCombinedGates(nil, nil).Healthy(ctx)
+	}
+	return m.Roll.Finish(ctx)
 }
 
 // restoreVoters adds the migration controllers back to the quorum after their disks or machines were replaced. It

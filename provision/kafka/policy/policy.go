@@ -52,7 +52,7 @@ func (g combined) Healthy(ctx context.Context) error {
 	if err := g.migrator.CleanUp(ctx); err != nil {
 		return err
 	}
-	return g.Finish(ctx)
+	return g.migrator.Finish(ctx)
 }
 
 // Steps returns the remaining migration steps, or otherwise the steps that change the listeners.
