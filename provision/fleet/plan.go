@@ -248,6 +248,7 @@ func (p *Plan) Arrange(ctx context.Context, g Guard) error {
 
 func (p *Plan) arrange(ctx context.Context, g Guard) error {
 	var pending []string
+	var steps []Step
 	for _, t := range p.Order.OneByOne {
 		pending = append(pending, t.Machine)
 	}
@@ -258,15 +259,16 @@ func (p *Plan) arrange(ctx context.Context, g Guard) error {
 			return err
 		}
 		p.Order.OneByOne = turns
-		if err := p.planSteps(ctx, g); err != nil {
+		if steps, err = p.planSteps(ctx, g); err != nil {
 			return err
 		}
 	} else if len(p.Order.AtOnce) > 0 { // later steps may restart the services that the first one starts
-		if err := p.planSteps(ctx, g); errors.As(err, new(*backoff.PermanentError)) {
+		var err error
+		if steps, err = p.planSteps(ctx, g); errors.As(err, new(*backoff.PermanentError)) {
 			return err
 		}
 	}
-	var restarts []machine.Plan
+	restarts := restartsAfterChange(steps)
 	for _, m := range p.Machines {
 		if slices.Contains(pending, m.Machine) {
 			restarts = append(restarts, m.Plan)
@@ -282,8 +284,22 @@ func (p *Plan) arrange(ctx context.Context, g Guard) error {
 	return err
 }
 
-// planSteps records the steps that the guard splits the change into.
-func (p *Plan) planSteps(ctx context.Context, g Planner) error {
+// restartsAfterChange returns the restarts that some steps perform on machines whose files an earlier step has changed.
+func restartsAfterChange(steps []Step) (restarts []machine.Plan) {
+	changed := map[string]machine.State{}
+	for _, s := range steps {
+		for _, name := range s.On {
+			if _, ok := changed[name]; ok {
+				restarts = append(restarts, restartPlan(name, s.Restart))
+			}
+		}
+		maps.Copy(changed, s.States)
+	}
+	return restarts
+}
+
+// planSteps records and returns the steps that the guard splits the change into.
+func (p *Plan) planSteps(ctx context.Context, g Planner) ([]Step, error) {
 	all, err := g.Steps(ctx)
 	for _, s := range all {
 		if len(all) > 1 || s.Do != nil { // the declared state follows an operation
@@ -293,7 +309,7 @@ func (p *Plan) planSteps(ctx context.Context, g Planner) error {
 			p.Order.Final = s.Text
 		}
 	}
-	return err
+	return all, err
 }
 
 // Script adds the scripts that each machine would be sent. They include the size of each release to upload,

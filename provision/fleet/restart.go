@@ -95,8 +95,7 @@ func (f *Fleet) restart(ctx context.Context, hosts map[string]remote.Host, r Res
 		Running: slices.Clone(r.Pending), Order: g.Order, Healthy: g.Healthy,
 		Timeout: r.Timeout, Observe: r.Gate, Probe: f.reachability(all),
 		Switch: func(ctx context.Context, name string) error {
-			step := machine.Step{Phase: machine.Switch, Action: machine.Restart, Kind: "service", Target: r.Unit}
-			return f.RunSwitch(ctx, hosts[name], machine.Plan{Machine: name, Steps: []machine.Step{step}}, r.Step)
+			return f.RunSwitch(ctx, hosts[name], restartPlan(name, r.Unit), r.Step)
 		},
 	}
 	if r.Reboots != nil {
@@ -109,6 +108,11 @@ func (f *Fleet) restart(ctx context.Context, hosts map[string]remote.Host, r Res
 	}
 	attachWitness(ctx, &roll, r.Canary)
 	return rollout.Run(ctx, roll)
+}
+
+// restartPlan returns a plan that only restarts a unit.
+func restartPlan(name, unit string) machine.Plan {
+	return machine.Plan{Machine: name, Steps: []machine.Step{{Phase: machine.Switch, Action: machine.Restart, Kind: "service", Target: unit}}}
 }
 
 // RunSwitch runs the switch phase of a plan on one machine. The caller must hold the machine's lock.
