@@ -249,7 +249,12 @@ func (f *Fleet) switchOver(ctx context.Context, targets map[string]Target, plans
 	if err := rollout.Run(ctx, first); err != nil {
 		return f.rollBackTakeover(ctx, targets, plans, err)
 	}
-	plans = f.markCrashLoops(ctx, stay, plans) // only now, because a service may recover while a replaced machine waits at its gate
+	// A crashed service may recover during any wait, so it is inspected after them.
+	mayInterrupt := func(name string) bool { return plans[name].Recovered().Interrupts() }
+	if err := beforeFirst(ctx, g, len(first.Running) == 0 && slices.ContainsFunc(names, mayInterrupt)); err != nil {
+		return err
+	}
+	plans = f.markCrashLoops(ctx, stay, plans)
 	for _, name := range names {
 		switch p := plans[name]; {
 		case len(p.In(machine.Switch)) == 0, slices.Contains(first.Running, name):
@@ -258,9 +263,6 @@ func (f *Fleet) switchOver(ctx context.Context, targets map[string]Target, plans
 		default:
 			r.Fresh = append(r.Fresh, name)
 		}
-	}
-	if err := beforeFirst(ctx, g, len(first.Running) == 0 && len(r.Running) > 0); err != nil {
-		return err
 	}
 	if err := startFirstWave(ctx, &r, g, plans); err != nil {
 		return err

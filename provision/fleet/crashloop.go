@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/cenkalti/backoff/v5"
 
 	"weir/provision/machine"
+	"weir/provision/parallel"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
 	"weir/provision/unit"
@@ -124,30 +124,43 @@ var errStillRunning = errors.New("service is still running")
 // first would deadlock. A service that has recovered since the plan was made is restarted behind the gates.
 func (f *Fleet) markCrashLoops(ctx context.Context, targets map[string]Target, plans map[string]machine.Plan) map[string]machine.Plan {
 	now := maps.Clone(plans)
+	var down []string
 	for name := range targets {
-		now[name] = plans[name].Recovered()
+		if now[name] = plans[name].Recovered(); len(now[name].CrashLooping()) > 0 {
+			down = append(down, name)
+		}
 	}
-	var mu sync.Mutex
-	_ = f.each(targets, func(name string, t Target) error {
-		units := plans[name].Recovered().CrashLooping()
-		if len(units) == 0 {
+	// While one service is watched, another that was down can recover, so repeat until all remaining ones are down.
+	for {
+		watched := down
+		down = nil
+		for i, crashed := range parallel.Map(watched, func(name string) bool { return f.awaitCrash(ctx, targets[name], now[name].CrashLooping()) }) {
+			if crashed {
+				down = append(down, watched[i])
+			}
+		}
+		if len(down) == len(watched) {
+			break
+		}
+	}
+	for _, name := range down {
+		now[name] = plans[name].Down()
+	}
+	return now
+}
+
+// awaitCrash reports whether each unit is down, or crashes within crashWatchTimeout.
+func (f *Fleet) awaitCrash(ctx context.Context, t Target, units []string) bool {
+	for _, u := range units {
+		crashed := func(ctx context.Context) error {
+			if is, err := unit.Inspect(ctx, f.Pool.On(t.Host), u); err != nil || is.Runs() {
+				return errStillRunning
+			}
 			return nil
 		}
-		for _, u := range units {
-			crashed := func(ctx context.Context) error {
-				if is, err := unit.Inspect(ctx, f.Pool.On(t.Host), u); err != nil || is.Runs() {
-					return errStillRunning
-				}
-				return nil
-			}
-			if err := rollout.Wait(ctx, timeout.Scaled(ctx, crashWatchTimeout), crashed, nil); err != nil {
-				return err
-			}
+		if rollout.Wait(ctx, timeout.Scaled(ctx, crashWatchTimeout), crashed, nil) != nil {
+			return false
 		}
-		mu.Lock()
-		defer mu.Unlock()
-		now[name] = plans[name].Down()
-		return nil
-	})
-	return now
+	}
+	return true
 }

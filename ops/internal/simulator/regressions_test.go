@@ -167,6 +167,9 @@ var regressions = map[string]string{
 	"a replacement names a stopped voter that has no replicas":       "encrypted:9 add up replace:m1 empty:m5 repair",
 	"a crashed broker that starts with its old files restarts later": "aged:1 security up@15 empty:m2 up@8 repair",
 	"a reverted role change clears a former voter's vote":            "plain:14 colocated up@14 stop-all revert replace:m3 repair",
+	"a crashed voter recovers while another one is watched":          "plain:4 empty:m1 security up@15 crash:m2 repair",
+	"a role change restarts brokers that have renewed certificates":  "vault:14 dedicated colocated renew",
+	"a rebuilt migration controller is not yet a voter":              "zookeeper:15 migrate up empty:m2 up@5 repair",
 }
 
 func TestRegressions(t *testing.T) {
