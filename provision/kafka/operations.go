@@ -27,6 +27,7 @@ var (
 	SwitchAuthentication = Operation{Name: "enable or disable authentication on a running cluster", Needs: MovableControllers}
 	ConvertQuorum        = Operation{Name: "convert a static quorum to a dynamic one", Needs: StaticQuorumUpgrade}
 	RecoverQuorum        = Operation{Name: "recover a lost quorum", Needs: QuorumRecovery, Levels: map[string]int16{KRaftVersion: 1}}
+	ChangeVoters         = Operation{Name: "add, remove or replace a controller (KIP-853)", Needs: KRaftMode, Levels: map[string]int16{KRaftVersion: 1}}
 	PromoteBroker        = Operation{Name: "add the controller role to a broker", Needs: KRaftMode, Levels: map[string]int16{KRaftVersion: 1}}
 	ChangeRoles          = Operation{Name: "move the controller role to other nodes", Needs: RoleChanges, Levels: map[string]int16{KRaftVersion: 1}}
 	DemoteBroker         = Operation{Name: "keep leadership off a broker", Needs: ReplicaMoves}
@@ -44,7 +45,7 @@ func Operations() []Operation {
 		DemoteBroker,
 		{Name: "change log levels without a restart (KIP-412)", Needs: LiveLogLevels, Otherwise: "Declared levels cause a rolling restart"},
 		{Name: "spread replicas across racks", Needs: Racks},
-		{Name: "add, remove or replace a controller (KIP-853)", Needs: KRaftMode, Levels: map[string]int16{KRaftVersion: 1}},
+		ChangeVoters,
 		PromoteBroker,
 		ChangeRoles,
 		UnregisterController,

@@ -34,7 +34,10 @@ const dedicatedConfig = `config:
 `
 
 // dedicatedCluster is the project of dedicatedStack.
-type dedicatedCluster struct{ project }
+type dedicatedCluster struct {
+	project
+	version string
+}
 
 // The cluster starts with threeControllers, and ends with remainingControllers.
 const (
@@ -43,9 +46,9 @@ const (
 )
 
 // newDedicatedCluster brings up dedicatedStack. Its machines are removed when the test ends.
-func newDedicatedCluster(t *testing.T) dedicatedCluster {
+func newDedicatedCluster(t *testing.T, version string) dedicatedCluster {
 	t.Helper()
-	a := dedicatedCluster{newTestProject(t)}
+	a := dedicatedCluster{newTestProject(t), version}
 	if _, err := testenv.Sweep(t.Context(), dedicatedStack); err != nil { // clean up after a killed run
 		t.Fatal(err)
 	}
@@ -62,7 +65,7 @@ func newDedicatedCluster(t *testing.T) dedicatedCluster {
 // returns the output of ops up.
 func (a dedicatedCluster) up(t *testing.T, controllers string, args ...string) string {
 	t.Helper()
-	if err := a.write(dedicatedStack, strings.Replace(dedicatedConfig, "CONTROLLERS", controllers, 1)); err != nil {
+	if err := a.write(dedicatedStack, strings.NewReplacer("CONTROLLERS", controllers, "4.4.0", a.version).Replace(dedicatedConfig)); err != nil {
 		t.Fatal(err)
 	}
 	upResult := a.mustOps(t, 0, append([]string{"up", "--stack", dedicatedStack}, args...)...)
@@ -113,12 +116,22 @@ func (a dedicatedCluster) processes(t *testing.T, unit string, machines ...strin
 }
 
 func TestDedicatedControllers_Lifecycle_Soak(t *testing.T) {
-	a := newDedicatedCluster(t)
+	a := newDedicatedCluster(t, "4.4.0")
 	step(t, "admin commands", a.testAdminCommands)
 	step(t, "rolling restart", a.testRollingRestart)
 	step(t, "disk loss", a.testDiskLoss)
 	step(t, "add, remove and replace", a.testAddRemoveAndReplace)
 	step(t, "broker setting", a.testBrokerSetting)
+}
+
+// Replacing controllers is not a role change, so it does not require Kafka 4.3, even if the brokers must restart.
+func TestDedicatedControllers_ReplacedOnOldestVersion_Soak(t *testing.T) {
+	a := newDedicatedCluster(t, "3.9.2")
+	l := startLoad(t, "replaced", []string{"172.30.102.11:9092", "172.30.102.12:9092", "172.30.102.13:9092"})
+	wantAll(t, a.up(t, remainingControllers, "--no-verify"), "with the addresses of the new controllers")
+	a.mustOps(t, 0, "roll", "--stack", dedicatedStack, "--controllers", "--yes")
+	wantAll(t, a.mustOps(t, 0, "verify", "--stack", dedicatedStack).stdout, "is healthy")
+	l.finish(t)
 }
 
 // Controllers are added and removed under load, and one is lost along with its disk. The brokers do not need a

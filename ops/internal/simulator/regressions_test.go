@@ -170,6 +170,7 @@ var regressions = map[string]string{
 	"a crashed voter recovers while another one is watched":          "plain:4 empty:m1 security up@15 crash:m2 repair",
 	"a role change restarts brokers that have renewed certificates":  "vault:14 dedicated colocated renew",
 	"a rebuilt migration controller is not yet a voter":              "zookeeper:15 migrate up empty:m2 up@5 repair",
+	"a second dedicated controller is replaced before Kafka 4.3":     "old-vault:10 replace:m6 up lose:m4 repair",
 }
 
 func TestRegressions(t *testing.T) {

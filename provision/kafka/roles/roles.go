@@ -83,7 +83,7 @@ func (c Change) Steps(ctx context.Context, absent []string) ([]fleet.Step, error
 	if c.changesVersion(ctx) && c.OnlyRepairs(ctx, absent) { // the upgrade restarts every broker with the declared controllers
 		return first, nil
 	}
-	if err := c.check(ctx, p); err != nil {
+	if err := c.check(ctx, p, reassigned); err != nil {
 		return nil, err
 	}
 	if !reassigned { // only departing controllers are left, and the last step removes each one just before it stops
@@ -150,8 +150,8 @@ func (c Change) checkOthers(ctx context.Context, kind procedure.Kind) (err error
 	return backoff.Permanent(cmp.Or(err, c.Roll.CheckDepartures(kind)))
 }
 
-// check returns an error if the cluster does not support the plan.
-func (c Change) check(ctx context.Context, p plan) error {
+// check returns an error if the cluster does not support the plan. reassigned is false if all nodes keep their roles.
+func (c Change) check(ctx context.Context, p plan, reassigned bool) error {
 	dedicated := c.Spec.HasDedicated() || slices.ContainsFunc(p.former, func(v voter) bool { return !v.isBroker })
 	kind := procedure.VoterChange
 	if dedicated {
@@ -165,7 +165,10 @@ func (c Change) check(ctx context.Context, p plan) error {
 			"declare a controller on another machine as well, and run `ops up`; after a quorum recovery, revert this change until the lost nodes are rebuilt"))
 	}
 	operation := kafka.PromoteBroker
-	if dedicated || len(p.former) > 0 {
+	switch {
+	case !reassigned && len(p.swap) == 0:
+		operation = kafka.ChangeVoters
+	case dedicated || len(p.former) > 0:
 		operation = kafka.ChangeRoles
 	}
 	if err := operation.Check(c.Roll.Admin.Version()); err != nil {
