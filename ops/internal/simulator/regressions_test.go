@@ -171,6 +171,7 @@ var regressions = map[string]string{
 	"a role change restarts brokers that have renewed certificates":  "vault:14 dedicated colocated renew",
 	"a rebuilt migration controller is not yet a voter":              "zookeeper:15 migrate up empty:m2 up@5 repair",
 	"a second dedicated controller is replaced before Kafka 4.3":     "old-vault:10 replace:m6 up lose:m4 repair",
+	"two running brokers are replaced while the third is down":       "encrypted:11 empty:m3 replace:m1 replace:m2 repair",
 }
 
 func TestRegressions(t *testing.T) {

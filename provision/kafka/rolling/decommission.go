@@ -46,9 +46,9 @@ const (
 // needsLeaving is [NeedsQuorum] for a change that removes machines. `ops exec` cannot start a broker that only an interrupted
 // update has declared, although it may be a voter on which the quorum depends.
 func (r Roll) needsLeaving(ctx context.Context, err error) error {
-	repairs := slices.ContainsFunc(slices.Collect(maps.Values(r.Leaving)), func(l DepartingBroker) bool { return l.Down })
+	several := len(r.replaced(cluster.View{}, nil)) > 1
 	for _, machine := range slices.Sorted(maps.Keys(r.Leaving)) {
-		if l := r.Leaving[machine]; repairs && l.Replaced && !l.Down { // it may be the only broker that responds
+		if l := r.Leaving[machine]; several && l.Replaced && !l.Down { // it may be the only broker that responds
 			return hint.Wrap(err, "add %s back to the stack file, run `ops up`, then replace it again", machine)
 		}
 		disk, known := r.Disks[machine]

@@ -57,7 +57,7 @@ func formWith(nodes []MetadataDir, began func(cluster string) bool) (Formation, 
 	case len(holders) > 1:
 		errs = append(errs, clusterMismatchError(holders))
 	case !f.HasMetadata && len(lost) > 0:
-		errs = append(errs, hint.Wrap(fmt.Errorf("no machine has the cluster metadata, which was previously on %s; nothing was formatted", strings.Join(lost, ", ")),
+		errs = append(errs, hint.Wrap(fmt.Errorf("no declared machine has the cluster metadata, which was previously on %s; nothing was formatted", strings.Join(lost, ", ")),
 			"remount the disks; if they are permanently lost, see %s", RecoveryManual))
 	case !f.HasMetadata && len(f.Unformatted) > 0 && f.Cluster != "" && !began(f.Cluster):
 		errs = append(errs, hint.Wrap(fmt.Errorf("cluster %s was partially formatted with different machines or addresses", f.Cluster),
