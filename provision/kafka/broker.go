@@ -58,6 +58,9 @@ func (s Spec) brokerState(n Node) machine.State {
 		// A broker's controlled shutdown blocks if no controller is available (BrokerServer.shutdown).
 		NeedsVoters: true, Votes: n.IsController() && s.Phase() != Doubled,
 	}}
+	if state.Services[0].Votes { // it may replace a dedicated controller on the same machine
+		state.Services[0].PortsFrom = ControllerUnit
+	}
 	state.Files = slices.Concat(state.Files, s.loginFiles(), s.listenersFiles())
 	state.Files = append(state.Files, s.overriddenFiles(n.Machine)...)
 	state.Services[0].Watches = append(state.Services[0].Watches, s.addTokenValidator(&state)...)

@@ -24,7 +24,7 @@ type Service struct {
 	// Ports are the TCP ports that the service listens on. A conflict with another process is reported before
 	// anything is changed.
 	Ports []int
-	// PortsFrom names an earlier service of the same state that may hold these ports until its own restart.
+	// PortsFrom names a service that may hold these ports until the same change restarts or removes it.
 	PortsFrom string
 	// Stopped declares that the unit is installed but disabled and stopped.
 	Stopped bool
@@ -105,14 +105,24 @@ func (s ObservedService) Running() bool {
 // serviceProperties are the properties requested from `systemctl show`.
 const serviceProperties = "Id,LoadState,ActiveState,SubState,UnitFileState,NeedDaemonReload,MainPID,NRestarts,DropInPaths"
 
+// observedUnits returns the declared units, and the undeclared ones that may hold their ports.
+func (s State) observedUnits() (units []string) {
+	for _, v := range s.Services {
+		units = append(units, v.Unit)
+	}
+	for _, v := range s.Services {
+		if v.PortsFrom != "" && !slices.Contains(units, v.PortsFrom) {
+			units = append(units, v.PortsFrom)
+		}
+	}
+	return units
+}
+
 func observeServices(b *strings.Builder, s State) {
 	if len(s.Services) == 0 {
 		return
 	}
-	var units []string
-	for _, v := range s.Services {
-		units = append(units, v.Unit)
-	}
+	units := s.observedUnits()
 	fmt.Fprintf(b, "echo @services\nshown=$(systemctl show --property=%s -- %s 2>/dev/null)\nprintf '%%s\\n' \"$shown\"\n", serviceProperties, remote.QuoteAll(units...))
 	observeProcesses(b, s)
 	b.WriteString("echo @pending\n")
@@ -162,7 +172,7 @@ func readServices(s State, a scriptOutput, o *Observed) error {
 	block := map[string]string{}
 	flush := func() error {
 		unit := block["Id"]
-		if !slices.ContainsFunc(s.Services, func(v Service) bool { return v.Unit == unit }) {
+		if !slices.Contains(s.observedUnits(), unit) {
 			return nil
 		}
 		v, err := serviceFrom(block, o)
