@@ -173,6 +173,7 @@ var regressions = map[string]string{
 	"a second dedicated controller is replaced before Kafka 4.3":          "old-vault:10 replace:m6 up lose:m4 repair",
 	"two running brokers are replaced while the third is down":            "encrypted:11 empty:m3 replace:m1 replace:m2 repair",
 	"a broker is stopped next to the controller whose port it takes over": "four:5 colocated up stop-all colocated up@5 wait repair",
+	"an upgrade that also enables authentication is reverted":             "old:4 security upgrade up@22 revert repair",
 }
 
 func TestRegressions(t *testing.T) {

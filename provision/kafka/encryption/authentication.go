@@ -172,12 +172,17 @@ func usesPlaintext(now map[string]kafka.Login) bool {
 // checkCanSwitch returns an error if the spec does not allow a running cluster to enable or disable authentication.
 func (e Encryption) checkCanSwitch() error {
 	if v, _ := kafka.LookUp(e.Spec.Version); !kafka.SwitchAuthentication.SupportedBy(v) {
+		err := fmt.Errorf("cannot enable or disable authentication on a running Kafka %s cluster: its controllers cannot change ports", e.Spec.Version)
+		for _, was := range e.Previous { // such as that of an interrupted run, which has begun the switch
+			if v, _ := kafka.LookUp(was.Version); kafka.SwitchAuthentication.SupportedBy(v) {
+				return hint.Wrap(err, "set kafka.version to the newer version, %s, and downgrade in a separate run", was.Version)
+			}
+		}
 		keys := "kafka.security"
 		if e.Spec.TLS == nil {
 			keys = "kafka.tls and kafka.security"
 		}
-		return hint.Wrap(fmt.Errorf("cannot enable or disable authentication on a running Kafka %s cluster: its controllers cannot change ports", e.Spec.Version),
-			"revert %s, upgrade to Kafka %s (docs/upgrades.md), then change it again", keys, kafka.SwitchAuthentication.Versions())
+		return hint.Wrap(err, "revert %s, upgrade to Kafka %s (docs/upgrades.md), then change it again", keys, kafka.SwitchAuthentication.Versions())
 	}
 	if e.Spec.TLS == nil {
 		return errRemovesTLS
