@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"weir/ops/internal/up/plan"
+	"weir/provision/kafka"
 	"weir/provision/machine"
 )
 
@@ -20,9 +21,16 @@ func (r *run) checkPreview() error {
 		return nil // the plan says that it is incomplete
 	}
 	planned, ran, steps := map[string][]string{}, map[string][]string{}, 0
+	started := map[string]bool{}
 	for _, e := range r.logged {
 		if e.Step != nil && e.Step.Machine != "" && predictable(e.Step.Step) {
 			key := e.Resource + " on " + e.Step.Machine
+			// A preview cannot read the dynamic configs of a broker that is down.
+			if s := e.Step.Step; s.Kind == "service" && s.Action == machine.Start && s.Target == kafka.Unit {
+				started[key] = true
+			} else if started[key] && s.Kind == "setting" && s.Action == machine.Remove {
+				continue
+			}
 			ran[key] = append(ran[key], describe(e.Step.Step))
 		}
 	}

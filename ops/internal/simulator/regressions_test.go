@@ -174,6 +174,7 @@ var regressions = map[string]string{
 	"two running brokers are replaced while the third is down":            "encrypted:11 empty:m3 replace:m1 replace:m2 repair",
 	"a broker is stopped next to the controller whose port it takes over": "four:5 colocated up stop-all colocated up@5 wait repair",
 	"an upgrade that also enables authentication is reverted":             "old:4 security upgrade up@22 revert repair",
+	"a broker is wiped during the reload of its key store":                "old-vault:0 renew@15 wipe:m2 wait repair",
 }
 
 func TestRegressions(t *testing.T) {
