@@ -98,6 +98,43 @@ func TestReplay_RoleChangeWithReformattedVoter_Soak(t *testing.T) {
 	c.wantRepaired(t)
 }
 
+// plain colocated up stop-all colocated up@N wait repair, killed when only the controller on node-3 has been started
+func TestReplay_StoppedBrokerTakesOverControllerPort_Soak(t *testing.T) {
+	const combined = newestKafka + ", brokers: {node-1: 1, node-2: 2, node-3: 3}"
+	c := newReplay(t, 3, combined+", "+dedicatedControllers)
+	on(t, c.machine(3), "systemctl stop "+kafka.Unit)
+	c.declare(t, 3, combined)
+	c.wantRepaired(t)
+	c.run(t, "roll", "--yes")
+}
+
+// zookeeper migrate up empty:m2 up@N repair, killed when the rebuilt controller has been started
+func TestReplay_RebuiltMigrationControllerBecomesVoter_Soak(t *testing.T) {
+	const (
+		jvm      = `jvmOptions: "` + quickJVM + ` -XX:SharedArchiveFile=/var/cache/weir/kafka-3.9.2.jsa"`
+		ensemble = "zookeeper: {members: {node-1: 1}, heap: 128m, " + jvm + "}"
+	)
+	c := newProcedureCluster(t)
+	c.declare(t, 3, jvm, ensemble)
+	c.run(t, "up", "--yes", "--no-verify")
+	existingCluster{brokers: c.addresses(3, 9092)}.seedTopic(t, "kept", keptMessages)
+	c.declare(t, 3, jvm+", mode: kraft", ensemble)
+	c.run(t, "up", "--yes", "--no-verify")
+	on(t, c.machine(2), "systemctl stop "+kafka.ControllerUnit+"; find /var/lib/weir/kafka-controller -mindepth 1 -delete")
+	c.killWhen(t, func(ctx context.Context) bool {
+		_, err := c.machine(2).Exec(ctx, "systemctl", "is-active", kafka.ControllerUnit)
+		return err == nil
+	}, "up", "--yes")
+	c.wantRepaired(t)
+	access := broker.Access{Client: "test", Version: sarama.V3_9_2_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}
+	q, err := access.DescribeQuorum(t.Context(), c.address(1, 9092))
+	meta := on(t, c.machine(2), "cat /var/lib/weir/kafka-controller/meta.properties")
+	if !slices.ContainsFunc(q.Voters, func(v broker.QuorumReplica) bool { return strings.Contains(meta, "directory.id="+v.Directory.String()) }) {
+		t.Errorf("the voters are %v (%v), want one with the directory ID in:\n%s", q.Voters, err, meta)
+	}
+	c.run(t, "roll", "--yes")
+}
+
 // secured security up@1 revert repair
 func TestReplay_RevertKeepsPortsClosed_Soak(t *testing.T) {
 	c := newProcedureCluster(t)
