@@ -59,7 +59,7 @@ type Script struct {
 	// Line, if set, is called with each line of stdout as it arrives, without the newline. Result.Stdout is
 	// then empty.
 	Line func(line string)
-	// OnExit, if set, is called when the script's session has ended, before Run waits for a pending read of Stdin.
+	// OnExit, if set, is called when the script exits or its session fails, before Run waits for a pending read of Stdin.
 	// A caller whose Stdin blocks can close it here, so that Run returns without delay.
 	OnExit func()
 }

@@ -241,5 +241,5 @@ func (g restoreGates) Prepare(ctx context.Context, machines []string) error {
 	return nil
 }
 
-// Joined passes at once, because the remaining brokers of the step are down until their former controllers have stopped.
+// Joined passes immediately, because the remaining brokers of the step are down until their former controllers have stopped.
 func (restoreGates) Joined(context.Context) error { return nil }
