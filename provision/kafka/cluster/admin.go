@@ -308,6 +308,9 @@ func (a *Admin) CreateAssigned(ctx context.Context, name string, assignment [][]
 
 // Extend adds partitions with the given replica assignment to a topic whose partition count is current.
 func (a *Admin) Extend(ctx context.Context, name string, current int, assignment [][]int32) error {
+	if err := a.checkNotMoving(ctx, name, current); err != nil {
+		return err
+	}
 	return a.do(ctx, "adding partitions to topic "+name, func(_ sarama.Client, admin sarama.ClusterAdmin) error {
 		return admin.CreatePartitions(name, int32(current+len(assignment)), assignment, false)
 	})

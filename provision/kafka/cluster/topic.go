@@ -178,6 +178,9 @@ func (a *Admin) Change(ctx context.Context, name string, c kafka.TopicChange) er
 		if err != nil {
 			return err
 		}
+		if err := a.checkNotMoving(ctx, name, len(v.Of(name))); err != nil {
+			return err
+		}
 		a.ReadCordons(ctx, &v)
 		added := v.assignNewPartitions(name, int(c.Partitions)-len(v.Of(name)))
 		return a.change(ctx, fmt.Sprintf("increasing the partition count of topic %s to %d", name, c.Partitions), func(_ sarama.Client, admin sarama.ClusterAdmin) error {
@@ -284,61 +287,6 @@ func (a *Admin) TopicIDs(ctx context.Context) (map[string]string, error) {
 		return nil
 	})
 	return ids, err
-}
-
-// assignNewPartitions returns the replica assignment for new partitions of a topic, with the preferred leader
-// first. It favors distinct racks and the brokers with the fewest replicas of the topic. Kafka's default
-// assignment continues from the first partition, which can leave a broker with none. The result is nil if too
-// few brokers are running, so that Kafka reports the error itself.
-func (v View) assignNewPartitions(topic string, partitions int) [][]int32 {
-	leads, replicas, all := map[int32]int{}, map[int32]int{}, map[int32]int{}
-	factor := 0
-	for _, p := range v.Partitions {
-		for i, id := range p.Replicas {
-			all[id]++
-			if p.Topic != topic {
-				continue
-			}
-			replicas[id]++
-			if i == 0 {
-				leads[id]++
-			}
-			factor = max(factor, i+1)
-		}
-	}
-	if factor == 0 || factor > len(v.Assignable()) {
-		return nil
-	}
-	var added [][]int32
-	for range partitions {
-		var to []int32
-		for range factor {
-			free := slices.DeleteFunc(v.Assignable(), func(id int32) bool { return slices.Contains(to, id) })
-			id := slices.MinFunc(free, func(a, b int32) int {
-				first := 0
-				if len(to) == 0 {
-					first = cmp.Compare(leads[a], leads[b])
-				}
-				return cmp.Or(first, cmp.Compare(v.sameRackCount(a, to), v.sameRackCount(b, to)), cmp.Compare(replicas[a], replicas[b]), cmp.Compare(all[a], all[b]), cmp.Compare(a, b))
-			})
-			to = append(to, id)
-			replicas[id]++
-			all[id]++
-		}
-		leads[to[0]]++
-		added = append(added, to)
-	}
-	return added
-}
-
-// sameRackCount returns how many of brokers are in the same rack as the given broker.
-func (v View) sameRackCount(of int32, brokers []int32) (n int) {
-	for _, id := range brokers {
-		if v.Racks[of] != "" && v.Racks[id] == v.Racks[of] {
-			n++
-		}
-	}
-	return n
 }
 
 // HoldMinISR lowers a running broker's min.insync.replicas to want, or pins its current value if want is
