@@ -104,7 +104,7 @@ type (
 	Tunable = config.Tunable
 	// Duration is a length of time in Go syntax, such as "5s" or "250ms", or in days, such as "30d".
 	Duration = config.Duration
-	// Bytes is an amount of memory, given in bytes or with a unit, such as "512m" or "2g".
+	// Bytes is a size, given in bytes or with a unit, such as "512m" or "1.5 GiB".
 	Bytes = config.Bytes
 )
 

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"weir/provision/internal/jaas"
 	"weir/provision/kafka"
+	"weir/provision/phrase"
 	"weir/provision/problem"
 	"weir/provision/properties"
 	"weir/provision/systemd"
@@ -125,14 +125,9 @@ func maxHeap(options []string) string {
 		if m == nil {
 			continue
 		}
-		n, _ := strconv.ParseInt(m[1], 10, 64)
-		switch strings.ToLower(m[2]) {
-		case "g", "m":
-			heap = m[1] + strings.ToLower(m[2])
-		case "k":
-			heap = fmt.Sprintf("%dm", max(1, n>>10))
-		default:
-			heap = fmt.Sprintf("%dm", max(1, n>>20))
+		if heap = strings.ToLower(m[1] + m[2]); !strings.ContainsAny(heap, "mg") {
+			bytes, _ := phrase.ParseSize(heap, phrase.Byte)
+			heap = fmt.Sprintf("%dm", max(1, bytes>>20))
 		}
 	}
 	return heap
@@ -145,17 +140,11 @@ func (j *evaluator) heap(what string, byMachine map[string]string) string {
 	for _, size := range byMachine {
 		sizes = append(sizes, size)
 	}
-	slices.SortFunc(sizes, func(a, b string) int { return cmp.Or(cmp.Compare(megabytes(a), megabytes(b)), cmp.Compare(a, b)) })
+	slices.SortFunc(sizes, func(a, b string) int {
+		return cmp.Or(cmp.Compare(systemd.HeapBytes(a), systemd.HeapBytes(b)), cmp.Compare(a, b))
+	})
 	if first, last := sizes[0], sizes[len(sizes)-1]; first != last {
 		j.differs("%s: the heap size will be %s on every machine (currently up to %s)", what, cmp.Or(first, "derived from the available memory"), last)
 	}
 	return sizes[0]
-}
-
-func megabytes(size string) int64 {
-	n, _ := strconv.ParseInt(strings.TrimRight(size, "mg"), 10, 64)
-	if strings.HasSuffix(size, "g") {
-		return n << 10
-	}
-	return n
 }

@@ -222,7 +222,7 @@ func (s Spec) unit() systemd.Service {
 	unit.After, unit.Always = []string{kafka.Unit}, true // stop before a local broker, so that tasks can commit
 	unit.Environment = slices.DeleteFunc(unit.Environment, func(v systemd.Variable) bool { return v.Name == heapVariable })
 	// The heap grows on demand, because most workers are idle most of the time.
-	unit.Environment = append(unit.Environment, systemd.Variable{Name: heapVariable, Value: "-Xms32m -Xmx" + s.Heap})
+	unit.Environment = append(unit.Environment, systemd.Variable{Name: heapVariable, Value: "-Xms32m -Xmx" + systemd.JVMHeap(s.Heap)})
 	if unit.Variable(optionsVariable) == "" {
 		unit.Environment = append(unit.Environment, systemd.Variable{Name: optionsVariable, Value: defaultOptions})
 	}

@@ -89,7 +89,7 @@ func (s Spec) unit(v service) systemd.Service {
 
 // java returns the JVM options for a server that shares its machine with a broker.
 func (s Spec) java(heap string) string {
-	return "-Xmx" + heap + " -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+ExitOnOutOfMemoryError -XX:-UsePerfData -Djava.io.tmpdir=" + s.Layout.TempDir
+	return "-Xmx" + systemd.JVMHeap(heap) + " -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+ExitOnOutOfMemoryError -XX:-UsePerfData -Djava.io.tmpdir=" + s.Layout.TempDir
 }
 
 // peers returns the addresses for systemd's IP filter, or nil if the filter cannot be used.

@@ -7,6 +7,7 @@ import (
 
 	"weir/provision/machine"
 	"weir/provision/properties"
+	"weir/provision/systemd"
 )
 
 // IsEmpty reports whether the override replaces nothing.
@@ -60,7 +61,7 @@ func (s Spec) overriddenFiles(name string) []machine.File {
 			rows = append(rows, properties.Setting{Key: key, Value: value})
 		}
 	}
-	record(o.Heap != "", heapRecord, shared.Heap)
+	record(o.Heap != "", heapRecord, systemd.JVMHeap(shared.Heap))
 	record(o.JVMOptions != "", jvmOptionsRecord, shared.JVMOptions)
 	record(len(o.DataDirs) > 0, dataDirsRecord, strings.Join(shared.Layout.DataDirs(), ","))
 	for _, key := range slices.Sorted(maps.Keys(o.Config)) {

@@ -1,30 +1,35 @@
 package kafka
 
 import (
-	"strconv"
-	"strings"
+	"errors"
 
+	"weir/provision/phrase"
 	"weir/provision/problem"
 )
 
 // AutoThrottle is the value of [Spec.RebuildThrottle] that derives the rate from the writes to the broker's replicas.
 const AutoThrottle = "auto"
 
-// RebuildRate returns the rate in MiB/s that a value of [Spec.RebuildThrottle] declares, or 0 if it declares none.
+// RebuildRate returns the rate that a value of [Spec.RebuildThrottle] declares, or 0 if it declares none. It is in MiB/s and rounded
+// down, because the record of a rebuild holds whole MiB/s.
 func RebuildRate(throttle string) int64 {
-	number, hasUnit := strings.CutSuffix(throttle, "MiB/s")
-	rate, err := strconv.ParseUint(strings.TrimSpace(number), 10, 20)
-	if !hasUnit || err != nil {
-		return 0
+	bytes, _ := parseRebuildRate(throttle)
+	return bytes >> 20
+}
+
+func parseRebuildRate(throttle string) (int64, error) {
+	bytes, err := phrase.WholeMiB(phrase.ParseRate(throttle, phrase.NoUnit))
+	if bytes >= 1<<40 {
+		return 0, errors.New("must be less than 1 TiB")
 	}
-	return int64(rate)
+	return bytes, err
 }
 
 func validateRebuildThrottle(s Spec, p *problem.List) {
-	switch {
+	switch _, err := parseRebuildRate(s.RebuildThrottle); {
 	case s.RebuildThrottle == "":
-	case s.RebuildThrottle != AutoThrottle && RebuildRate(s.RebuildThrottle) == 0:
-		p.Add("rebuildThrottle", "invalid value %q: must be auto, or a whole number of MiB per second such as 80MiB/s", s.RebuildThrottle)
+	case s.RebuildThrottle != AutoThrottle && err != nil:
+		p.Add("rebuildThrottle", "invalid value %q: %v; use auto or a rate such as 80MiB/s", s.RebuildThrottle, err)
 	case !s.version().Features.Has(IncrementalConfig):
 		p.Add("rebuildThrottle", "Kafka %s has no replication throttles", s.Version)
 	}

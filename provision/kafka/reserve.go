@@ -2,19 +2,26 @@ package kafka
 
 import (
 	"weir/provision/machine"
+	"weir/provision/phrase"
 	"weir/provision/problem"
-	"weir/provision/systemd"
 )
 
 // reserveSizeFile records the declared size for [Read], because a disk may lack its reserve. No service reads it.
 const reserveSizeFile = "disk-reserve"
 
-// ReserveBytes returns the size of the reserve on each data disk, or 0 if there is none.
-func (s Spec) ReserveBytes() int64 { return systemd.HeapBytes(s.DiskReserve) }
+// ReserveBytes returns the size of the reserve on each data disk, rounded down to whole MiB, or 0 if there is none.
+func (s Spec) ReserveBytes() int64 {
+	bytes, _ := s.parseReserve()
+	return bytes
+}
+
+func (s Spec) parseReserve() (int64, error) {
+	return phrase.WholeMiB(phrase.ParseSize(s.DiskReserve, phrase.NoUnit))
+}
 
 func validateDiskReserve(s Spec, p *problem.List) {
-	if s.DiskReserve != "" && s.ReserveBytes() == 0 {
-		p.Add("diskReserve", `invalid size %q; expected a value such as "512m" or "2g", or no key for no reserve`, s.DiskReserve)
+	if _, err := s.parseReserve(); s.DiskReserve != "" && err != nil {
+		p.Add("diskReserve", "invalid size %q: %v; omit the key for no reserve", s.DiskReserve, err)
 	}
 }
 

@@ -1,4 +1,4 @@
-// Package phrase formats lists, counts and sizes for use in messages.
+// Package phrase formats lists, counts and sizes for use in messages, and parses the sizes and rates that users write.
 //
 // This package is not part of weir's public API.
 package phrase
@@ -22,21 +22,6 @@ func Count[N ~int | ~int16 | ~int32 | ~int64](n N, noun string, plural ...string
 		noun = append(plural, noun+"s")[0]
 	}
 	return fmt.Sprintf("%d %s", n, noun)
-}
-
-// Bytes formats a size in binary units, such as "512 MiB" or "3.2 GiB".
-func Bytes(n int64) string {
-	const kib = 1024
-	size, units := float64(n), []string{"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"}
-	unit := 0
-	for size >= kib && unit < len(units)-1 {
-		size /= kib
-		unit++
-	}
-	if unit < 3 {
-		return fmt.Sprintf("%.0f %s", size, units[unit])
-	}
-	return fmt.Sprintf("%.1f %s", size, units[unit])
 }
 
 // ListLimit is the maximum number of items that [List] prints. A broker can have thousands of partitions.

@@ -63,7 +63,7 @@ func (s Spec) services(on jvm.Node) []jvm.Server {
 			worker.Command = append(worker.Command, coresOption, strconv.Itoa(s.Cores))
 		}
 		if s.Memory != "" {
-			worker.Command = append(worker.Command, memoryOption, s.Memory)
+			worker.Command = append(worker.Command, memoryOption, systemd.JVMHeap(s.Memory))
 		}
 		worker.Command = append(worker.Command, s.URL())
 		if on.Machine == s.Master {
@@ -81,7 +81,7 @@ func (s Spec) service(on jvm.Node, unit, part string, port int, console string) 
 	}
 	v.Command = append(v.Command, "--host", host(on.Address), "--port", strconv.Itoa(port))
 	v.Description = fmt.Sprintf("Spark %s of cluster %s", part, s.Cluster)
-	v.Environment = append(environment(s.Layout.ConfigDir, s.Layout.DataDir), systemd.Variable{Name: "SPARK_OPTS", Value: "-Xmx" + s.Heap + " " + s.java()})
+	v.Environment = append(environment(s.Layout.ConfigDir, s.Layout.DataDir), systemd.Variable{Name: "SPARK_OPTS", Value: "-Xmx" + systemd.JVMHeap(s.Heap) + " " + s.java()})
 	return v
 }
 

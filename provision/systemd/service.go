@@ -13,11 +13,11 @@ import (
 	"path"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"weir/provision/machine"
+	"weir/provision/phrase"
 	"weir/provision/problem"
 )
 
@@ -211,7 +211,7 @@ func JVMVariables(heap, options, tempDir, logDir, log4j string) []Variable {
 	if options != "" {
 		v = append([]Variable{{optionsVariable, options}}, v...)
 	}
-	if heap != "" {
+	if heap = JVMHeap(heap); heap != "" {
 		v = append([]Variable{{heapVariable, "-Xms" + heap + " -Xmx" + heap}}, v...)
 	}
 	return v
@@ -251,20 +251,6 @@ func loggingOption(file string) string {
 // which was added in Java 9 (JEP 158), and 11 is the first LTS release after that.
 const OldestJava = 11
 
-// HeapBytes converts a JVM heap size such as "512m" or "2g" to bytes. It returns 0 for any other format,
-// including the empty string, which means that the heap is sized on the machine.
-func HeapBytes(heap string) int64 {
-	shift := map[byte]int{'m': 20, 'M': 20, 'g': 30, 'G': 30}
-	if heap == "" || shift[heap[len(heap)-1]] == 0 {
-		return 0
-	}
-	n, err := strconv.ParseInt(heap[:len(heap)-1], 10, 32)
-	if err != nil || n < 0 {
-		return 0
-	}
-	return n << shift[heap[len(heap)-1]]
-}
-
 // jvmOption matches a -XX or -D option that contains no characters that are special to a shell or systemd.
 var jvmOption = regexp.MustCompile(`^(-XX:[A-Za-z0-9+=._:/-]+|-D[A-Za-z0-9._-]+(=[A-Za-z0-9+=._:/,@-]*)?)$`)
 
@@ -278,12 +264,36 @@ func CheckJVMOptions(at, options string, problems *problem.List) {
 	}
 }
 
-// jvmHeap matches a heap size for -Xmx.
+func parseHeap(heap string) (int64, error) {
+	return phrase.WholeMiB(phrase.ParseSize(heap, phrase.NoUnit))
+}
+
+// HeapBytes returns a heap size in bytes, rounded down to whole MiB. It returns 0 for an invalid size, and for the empty
+// string, which means that the heap is sized on the machine.
+func HeapBytes(heap string) int64 {
+	bytes, _ := parseHeap(heap)
+	return bytes
+}
+
+// jvmHeap matches a heap size that -Xmx and Spark accept.
 var jvmHeap = regexp.MustCompile(`^[1-9][0-9]*[mMgG]$`)
+
+// JVMHeap returns a heap size as -Xmx and Spark accept it. A size that already has that form keeps its spelling, because any
+// change to a unit restarts its service. The result for the empty string is empty.
+func JVMHeap(heap string) string {
+	switch bytes := HeapBytes(heap); {
+	case bytes == 0 || jvmHeap.MatchString(heap):
+		return heap
+	case bytes%(1<<30) == 0:
+		return fmt.Sprint(bytes>>30, "g")
+	default:
+		return fmt.Sprint(bytes>>20, "m")
+	}
+}
 
 // CheckHeap adds a problem if heap is set but is not a valid size. at is the path of the setting.
 func CheckHeap(at, heap string, problems *problem.List) {
-	if heap != "" && !jvmHeap.MatchString(heap) {
-		problems.Add(at, `invalid heap size %q; expected a value such as "512m" or "2g"`, heap)
+	if _, err := parseHeap(heap); heap != "" && err != nil {
+		problems.Add(at, "invalid heap size %q: %v", heap, err)
 	}
 }

@@ -865,7 +865,9 @@ type Tunable string
 // Duration is a length of time in Go syntax, such as "5s" or "250ms", or in days, such as "30d".
 type Duration time.Duration
 
-// Bytes is an amount of memory, given in bytes or with a unit, such as "512m" or "2g".
+// Bytes is a size such as `512m` or `1.5 GiB`. `KiB` to `EiB`, and `k` to `e`, are powers of 1024, and `kB` to `EB` are powers of
+// 1000. Heap sizes, `diskReserve`, `rebuildThrottle` and the flags of `ops` take the same units, with `/s` for a rate. Those keys
+// require a unit, and are rounded down to whole MiB. Kafka's own settings and quotas take plain numbers.
 type Bytes int64
 
 // Values of kafka.balance.

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"weir/provision/phrase"
 )
 
 // UnmarshalText stores the value as written. Package host validates it.
@@ -43,19 +45,12 @@ func (d Duration) MarshalText() ([]byte, error) {
 	return []byte(time.Duration(d).String()), nil
 }
 
-// UnmarshalText parses a number of bytes with an optional k, m or g suffix for powers of 1024.
+// UnmarshalText parses a size. A number without a unit is a number of bytes.
 func (b *Bytes) UnmarshalText(text []byte) error {
-	digits, shift := strings.ToLower(string(text)), 0
-	for i, unit := range []string{"k", "m", "g"} {
-		if rest, ok := strings.CutSuffix(digits, unit); ok {
-			digits, shift = rest, 10*(i+1)
-			break
-		}
+	n, err := phrase.ParseSize(string(text), phrase.Byte)
+	if err != nil {
+		return fmt.Errorf("invalid size %q: %w", text, err)
 	}
-	n, err := strconv.ParseInt(digits, 10, 63-shift)
-	if err != nil || n < 0 {
-		return fmt.Errorf(`invalid size %q; use a number of bytes or a value such as "512m" or "2g"`, text)
-	}
-	*b = Bytes(n << shift)
+	*b = Bytes(n)
 	return nil
 }

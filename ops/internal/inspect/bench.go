@@ -11,6 +11,7 @@ import (
 	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/inspect/bench"
+	"weir/provision/phrase"
 )
 
 // benchFlags holds the flags of the bench subcommands.
@@ -53,7 +54,8 @@ func (a commands) benchModeCommand(mode, short string, records, rate int) *cobra
 	}
 	flags := c.Flags()
 	flags.IntVar(&f.Records, "records", records, "number of records to produce")
-	flags.IntVar(&f.Size, "size", 100, "record size in bytes")
+	f.Size = 100
+	flags.Var(app.SizeFlag(&f.Size, phrase.Byte), "size", "record size, in bytes or with a unit")
 	if mode != bench.Consumer {
 		flags.IntVar(&f.Rate, "rate", rate, "maximum records per second (0 for unlimited)")
 	}

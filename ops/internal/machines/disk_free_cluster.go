@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -22,7 +21,6 @@ import (
 	"weir/provision/kafka/procedure"
 	"weir/provision/phrase"
 	"weir/provision/runlog"
-	"weir/provision/systemd"
 )
 
 // clusterFlags are the flags of ops disk free that apply only without a machine.
@@ -42,11 +40,11 @@ func (f *clusterFlags) add(c *cobra.Command, consent *app.Consent) {
 }
 
 func (f clusterFlags) request() (trim.Request, error) {
-	r := trim.Request{Topic: f.topic, Keep: systemd.HeapBytes(strings.TrimSuffix(f.keep, "iB"))}
-	if (f.topic != "" || f.keep != "") && r.Keep == 0 {
-		return r, exit.Usage(fmt.Errorf("invalid value %q for --keep: expected a size of at least 1m, such as 500m or 20g", f.keep))
+	keep, err := phrase.ParseSize(f.keep, phrase.NoUnit)
+	if _, err = phrase.WholeMiB(keep, err); err != nil && f.topic+f.keep != "" {
+		return trim.Request{}, exit.Usage(fmt.Errorf("invalid value %q for --keep: %w", f.keep, err))
 	}
-	return r, nil
+	return trim.Request{Topic: f.topic, Keep: keep}, nil
 }
 
 func (a commands) freeCluster(ctx context.Context, f clusterFlags, consent *app.Consent) error {

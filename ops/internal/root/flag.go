@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"weir/ops/internal/app"
 	"weir/provision/problem"
 )
 
@@ -21,6 +22,9 @@ func flagError(c *cobra.Command, err error) error {
 		}
 		if want := wanted[f.Value.Type()]; want != "" {
 			return fmt.Errorf("invalid value %[2]q for --%[1]s: expected %[3]s", f.Name, invalid.GetValue(), want)
+		}
+		if kind := f.Value.Type(); kind == "size" || kind == "rate" {
+			return fmt.Errorf("invalid value %q for --%s: %w", invalid.GetValue(), f.Name, invalid.Unwrap())
 		}
 		return err
 	}
@@ -41,10 +45,8 @@ const wholeNumber = "an integer without a unit"
 // decimal is an integer flag value that ignores leading zeros, so that 010 means ten rather than octal eight.
 type decimal struct{ pflag.Value }
 
-var leadingZeros = regexp.MustCompile(`^([+-]?)0+([0-9])`)
-
 func (d decimal) Set(text string) error {
-	return d.Value.Set(leadingZeros.ReplaceAllString(text, "$1$2"))
+	return d.Value.Set(app.TrimLeadingZeros(text))
 }
 
 // list is a slice flag value that allows spaces around its commas.

@@ -38,7 +38,7 @@ To resume, run the same command again.`,
 	}
 	k := app.ConsentFlags(c)
 	format := app.OutputFlag(c)
-	f.add(c, defaultThrottle, "maximum copy rate per broker, in `MiB` per second (0 for unlimited)", "number of replicas to move at a time")
+	f.add(c, defaultThrottle, "maximum copy rate per broker", "number of replicas to move at a time")
 	c.Flags().StringSliceVar(&empty, "empty", nil, "drain this log `directory` on every broker that has it")
 	app.Selects(c.Flags(), "empty")
 	c.RunE = func(c *cobra.Command, _ []string) error {

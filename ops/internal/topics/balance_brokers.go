@@ -64,7 +64,7 @@ If the command is interrupted, completed moves are kept. To resume, run the same
 	}
 	r.consent = app.ConsentFlags(c)
 	format := app.OutputFlag(c)
-	f.add(c, quietThrottle, "maximum replication rate per broker, in `MiB` per second (0 for unlimited)", "number of partitions to move at a time")
+	f.add(c, quietThrottle, "maximum replication rate per broker", "number of partitions to move at a time")
 	c.Flags().DurationVar(&r.sample, "sample", traffic.DefaultDuration, "how long to measure the traffic (0 to ignore traffic)")
 	c.Flags().StringVar(&planFile, "plan", "", "run the plan in this `file`, which is the JSON output of a dry run")
 	app.Selects(c.Flags(), "plan")

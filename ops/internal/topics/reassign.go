@@ -28,33 +28,35 @@ import (
 // Default limits for a reassignment. The throttle uses about half of a gigabit link or disk, and the small
 // batch size keeps little data in flight.
 const (
-	defaultThrottle = 50 // MiB per second
-	quietThrottle   = 20 // MiB per second for unattended moves, where clients take priority
-	defaultBatch    = 5  // partitions per batch
+	defaultThrottle = 50 << 20 // bytes per second
+	quietThrottle   = 20 << 20 // bytes per second for unattended moves, where clients take priority
+	defaultBatch    = 5        // partitions per batch
 )
 
 // moveFlags holds the flags that limit a reassignment.
 type moveFlags struct {
-	throttle, batch int
+	throttle int64 // bytes per second
+	batch    int
 	// batchSet reports whether --batch was given, which makes it a hard limit on the batch size.
 	batchSet func() bool
 }
 
 // defaultMoveFlags returns the limits for a reassignment that is not started from the command line.
-func defaultMoveFlags(throttle int) moveFlags {
+func defaultMoveFlags(throttle int64) moveFlags {
 	return moveFlags{throttle: throttle, batch: defaultBatch, batchSet: func() bool { return false }}
 }
 
-func (f *moveFlags) add(c *cobra.Command, rate int, throttle, batch string) {
-	c.Flags().IntVar(&f.throttle, "throttle", rate, throttle)
+func (f *moveFlags) add(c *cobra.Command, rate int64, throttle, batch string) {
+	f.throttle = rate
+	c.Flags().Var(app.RateFlag(&f.throttle, phrase.MiB), "throttle", throttle+", in MiB/s or with a unit (0 for unlimited)")
 	c.Flags().IntVar(&f.batch, "batch", defaultBatch, batch+"; if unset, a batch may include more when they are small")
 	f.batchSet = func() bool { return c.Flags().Changed("batch") }
 }
 
 // withReassignment opens a session for a reassignment and calls do with it and the run log directory.
 func (a commands) withReassignment(ctx context.Context, f moveFlags, output app.Format, do func(logs runlog.Dir, name string, run reassign.Run) error) error {
-	if f.throttle < 0 || f.batch < 1 {
-		return exit.Usage(errors.New("--throttle must not be negative, and --batch must be at least 1"))
+	if f.batch < 1 {
+		return exit.Usage(errors.New("--batch must be at least 1"))
 	}
 	logs, name, err := a.RunLogs()
 	if err != nil {
@@ -69,7 +71,7 @@ func (a commands) withReassignment(ctx context.Context, f moveFlags, output app.
 		return err
 	}
 	run := reassign.Run{
-		Session: s, Rate: int64(f.throttle) << 20, Batch: f.batch,
+		Session: s, Rate: f.throttle, Batch: f.batch,
 		OnResult: a.Println, OnProgress: a.Console.Progress, Warn: a.Console.Warn,
 	}
 	if !f.batchSet() {
@@ -119,7 +121,7 @@ cordons and any throttles declared in the stack file.`,
 	c.Flags().Int32SliceVar(&w.To, "to", nil, "spread the replicas evenly across these brokers")
 	c.Flags().Int32SliceVar(&w.Remove, "remove-broker", nil, "move all replicas off these brokers")
 	c.Flags().IntVar(&w.Replicas, "replication-factor", 0, "new number of replicas per partition")
-	f.add(c, defaultThrottle, "maximum replication rate per broker, in `MiB` per second (0 for unlimited)", "number of partitions to move at a time")
+	f.add(c, defaultThrottle, "maximum replication rate per broker", "number of partitions to move at a time")
 	c.Flags().BoolVar(&leftover, "remove-throttles", false, "remove leftover throttles from all brokers and topics, if no reassignment is in progress")
 	for _, wish := range []string{"to", "remove-broker", "replication-factor"} {
 		c.MarkFlagsMutuallyExclusive("remove-throttles", wish)

@@ -4,7 +4,7 @@ config:
       - {name: weir-1, address: 172.30.77.11, container: true}
       - {name: weir-2, address: 172.30.77.12, container: true}
     zookeeper: {members: {weir-1: 1, weir-2: 1, weri-2: 300}, clientPort: 9092, dataDir: data, config: {clientPort: 1, server.1: x, a: "1\n2"}}
-    kafka: {version: 4.9.0, brokers: {weir-1: 0, weir-2: -1, moon: 2}, heap: 1 GB, dataDir: /, config: {broker.id: 4, num.io.threads: 8}}
+    kafka: {version: 4.9.0, brokers: {weir-1: 0, weir-2: -1, moon: 2}, heap: 1 Gb, dataDir: /, config: {broker.id: 4, num.io.threads: 8}}
     topics:
       - {name: a.b, partitions: 20000}
       - {name: a_b, replicationFactor: 4}

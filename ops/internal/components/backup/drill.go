@@ -16,11 +16,11 @@ import (
 	"weir/ops/internal/exit"
 	"weir/ops/internal/ui/table"
 	"weir/provision/hint"
+	"weir/provision/phrase"
 )
 
 func (a commands) drillCommand() *cobra.Command {
-	var r drill.Request
-	var mebibytes int32
+	r := drill.Request{Bytes: 128 << 20}
 	c := &cobra.Command{
 		Use: "drill [BACKUP]", Short: "Restore a sample into temporary topics, and estimate the time of a full restore", Args: cobra.MaximumNArgs(1),
 		Long: `Restore the newest records of the largest topic and of two random ones, read them back, and compare
@@ -36,11 +36,11 @@ or if the backup's service is down.`,
 	}
 	format := app.OutputFlag(c)
 	c.Flags().StringSliceVar(&r.Topics, "topic", nil, "sample these topics, given as names or regular expressions")
-	c.Flags().Int32Var(&mebibytes, "sample-mib", 128, "restore about this many `MiB` of each topic")
+	c.Flags().Var(app.SizeFlag(&r.Bytes, phrase.MiB), "sample-mib", "restore about this much of each topic, in MiB or with a unit")
 	app.Selects(c.Flags(), "topic")
 	c.RunE = func(c *cobra.Command, args []string) error {
-		if r.Bytes = int64(mebibytes) << 20; r.Bytes <= 0 {
-			return exit.Usage(errors.New("--sample-mib must be at least 1"))
+		if r.Bytes < int64(phrase.MiB) {
+			return exit.Usage(errors.New("--sample-mib must be at least 1 MiB"))
 		}
 		return a.withBackup(c.Context(), args, true, func(o opened) error {
 			result, err := a.drill(c.Context(), o, r)

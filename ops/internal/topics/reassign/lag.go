@@ -152,7 +152,7 @@ func (m *loadMonitor) diagnose(blocker string, rate int64) (cause string, suffic
 	case blocker != "":
 		return blocker, 0
 	case rate > 0 && needed > float64(rate):
-		return fmt.Sprintf("replicating new writes requires %.1f MiB/s on the busiest broker, but the throttle is %d MiB/s", m.load/mebibyte, rate/mebibyte),
+		return fmt.Sprintf("replicating new writes requires %.1f MiB/s on the busiest broker, but the throttle is %s/s", m.load/mebibyte, phrase.Bytes(rate)),
 			int(math.Ceil(needed / mebibyte))
 	}
 	return "the new replicas are not catching up, and the throttle is not the cause", 0
