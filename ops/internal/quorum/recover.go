@@ -110,16 +110,24 @@ func (f recoverFlags) resumeCommand() string {
 }
 
 func (a commands) recover(ctx context.Context, f recoverFlags) error {
-	s, declared, err := a.PendingSession(ctx)
+	known, declared, err := a.PendingSession(ctx)
 	if err != nil {
 		return err
 	}
-	defer s.Close() // all requests have completed
+	defer known.Close() // all requests have completed
+	s, undeclared, err := a.undeclaredSession(ctx, known.Cluster)
+	if err != nil {
+		return err
+	}
+	defer s.Close()
 	if err := procedure.Observe(a.RecordedFacts(s.Cluster)).Check(procedure.Recovery); err != nil {
 		return err
 	}
 	on := func(name string) remote.Runner { return s.On(name) }
 	cluster, err := recovery.New(s.Cluster, on, s)
+	if err == nil {
+		cluster, err = cluster.WithUndeclared(ctx, s.Cluster.Kafka, undeclared)
+	}
 	if err != nil {
 		return err
 	}

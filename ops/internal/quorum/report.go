@@ -57,6 +57,11 @@ func describeRisk(out *strings.Builder, p *recovery.Plan, style table.Style) {
 
 func steps(p *recovery.Plan) []string {
 	var all []string
+	if p.Phase != recovery.Abandon && p.Phase != recovery.ElectGivenUp {
+		for _, n := range p.Obsolete() {
+			all = append(all, fmt.Sprintf("stop %s, which is no longer part of the cluster", n))
+		}
+	}
 	switch p.Phase {
 	case recovery.RestoreQuorum:
 		all = append(all, "back up the metadata on every surviving node, and stop the lost nodes")

@@ -176,7 +176,10 @@ func (o *operation) update(ctx context.Context, d declaration) (cluster inventor
 		urn := urnOf(hostType, m.Name)
 		if declared = append(declared, urn); o.resources[urn] == nil {
 			o.announce(apitype.OpCreate, urn)
-			o.resources[urn] = &stored{inputs: property.NewMap(map[string]property.Value{"machine": property.New(m.Name), "cluster": property.New(d.inventory.Name)})}
+			o.resources[urn] = &stored{inputs: property.NewMap(map[string]property.Value{
+				"machine": property.New(m.Name), "cluster": property.New(d.inventory.Name),
+				"connection": property.New(map[string]property.Value{"address": property.New(m.Host.Address)}),
+			})}
 			o.changes[apitype.OpCreate]++
 		}
 	}

@@ -158,6 +158,14 @@ var hazardous = map[string]string{
 	"a resumed recovery stops for a returned machine":  "plain:1 power-off:m2 power-off:m3 wait name-lost:m2 name-lost:m3 replace_the_voter>kill recover power-on:m2 stop:m2 recover refused=is_back",
 	"a recovery reports a controller that crash-loops": lostQuorum + "crash-loop:m1 recover fails=crash-looping",
 
+	// Nodes that a recovery finds on other machines than the declared ones.
+	"a recovery needs an undeclared machine":     "plain:1 replace:m2 up@20:m1 replace:m5 power-off:m5 name-lost:m1 name-lost:m2 recover refused=add_--lost_m5 name-lost:m5 recover passes",
+	"a recovery probes an undeclared machine":    "plain:1 replace:m2 add_voter>kill up wait replace:m5 destroy:m1 stop:m3 wait name-lost:m1 name-lost:m2 name-lost:m5 hide:m5 recover refused=m5_is_unreachable_over_SSH",
+	"a recovery names a broker that is not lost": "plain:1 replace:m2 up@20:m1 replace:m5 name-lost:m1 name-lost:m2 name-lost:m5 hide:m5 recover fails=registered_at_10.0.0.5",
+	"a recovery uses an undeclared survivor":     "plain:1 replace:m2 add_voter>kill up wait replace:m5 destroy:m1 destroy:m3 wait name-lost:m1 name-lost:m3 recover passes makes=m5:_replace_the_voter",
+	"a recovery stops a lost node's successor":   "plain:1 lose:m2 wait replace:m2 m5:_format>destroy:m1 up name-lost:m1 name-lost:m2 recover passes makes=m5:_stopping",
+	"a recovery stops a removed machine's node":  "four:1 off:m4 wait replace:m4 up destroy:m2 destroy:m3 destroy:m5 on:m4 wait name-lost:m2 name-lost:m3 name-lost:m5 recover passes makes=m4:_stopping",
+
 	// ZooKeeper and the migration.
 	"a migration needs a cluster":                     "zookeeper:1 destroy-all:m1 destroy-all:m2 destroy-all:m3 lose-state to-both up refused=no_existing_cluster avoids=.",
 	"a migration needs the controller ports":          "zookeeper:1 migrate cut-link:m1 up refused=open_port",

@@ -40,7 +40,10 @@ type Cluster struct {
 	nodes     []Node
 	// successors lists the nodes with which an unfinished change replaces others.
 	successors []Node
-	dialer     remote.Dialer
+	// removed lists the nodes of removed machines that are reachable again, and unknown the unreachable undeclared machines.
+	removed []Node
+	unknown []*NodeState
+	dialer  remote.Dialer
 }
 
 // Node is a Kafka process: a broker, a controller, or both.
@@ -60,6 +63,8 @@ type Node struct {
 func (n Node) String() string {
 	role := "node"
 	switch {
+	case n.ID == unknownID:
+		return n.Machine
 	case !n.Controller:
 		role = "broker"
 	case !n.Broker:
@@ -128,15 +133,15 @@ func checkVersion(version string) error {
 	return nil
 }
 
-// Machines returns the names of the machines that have a node, in inventory order.
+// Machines returns the names of the machines that may have a node of the cluster, in inventory order.
 func (c Cluster) Machines() []string {
 	var names []string
-	for _, n := range c.nodes {
+	for _, n := range slices.Concat(c.nodes, c.successors) {
 		if !slices.Contains(names, n.Machine) {
 			names = append(names, n.Machine)
 		}
 	}
-	return names
+	return append(names, machinesOf(c.unknown)...)
 }
 
 // leaderTimeout bounds a DescribeQuorum request. A broker holds the request while the quorum has no leader.

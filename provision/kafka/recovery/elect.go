@@ -3,10 +3,14 @@ package recovery
 import (
 	"context"
 	"fmt"
+	"net"
 	"slices"
+	"strings"
 
+	"weir/provision/hint"
 	"weir/provision/kafka/cluster"
 	"weir/provision/phrase"
+	"weir/provision/remote"
 )
 
 // electSurvivors waits until the lost brokers are fenced, and then makes a survivor the leader of every partition
@@ -41,7 +45,10 @@ func (r *run) electSurvivors(ctx context.Context) error {
 
 func (p *Plan) checkOnlySurvivorsServe(v cluster.View) error {
 	for _, n := range filter(p.Nodes, isBroker) {
-		switch _, unfenced := v.Brokers[n.ID]; {
+		switch registered, unfenced := v.Brokers[n.ID]; {
+		case n.Lost && unfenced && !strings.HasPrefix(registered, net.JoinHostPort(n.host, "")):
+			return hint.Wrap(fmt.Errorf("broker %d is not fenced yet, and is registered at %s instead of on %s", n.ID, remote.Plain(registered), n.Machine),
+				"if that machine is running, run this on it as root: systemctl disable --now %s", n.disk.Unit)
 		case n.Lost && unfenced:
 			return fmt.Errorf("%s is not fenced yet", n)
 		case !n.Lost && !unfenced:

@@ -46,7 +46,9 @@ type Plan struct {
 
 	cluster Cluster
 	// named lists the machines that the user declared lost.
-	named    []string
+	named []string
+	// unused lists the nodes that are not in Nodes, but may be running.
+	unused   []*NodeState
 	degraded []DegradedPartition
 	// changing is true if a change of the nodes or their roles has not finished.
 	changing bool
@@ -65,13 +67,13 @@ func (c Cluster) Plan(ctx context.Context, lost []string) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := c.useSuccessors(ctx, nodes); err != nil {
-		return nil, err
-	}
-	if err := checkMounts(ctx, nodes); err != nil {
-		return nil, err
-	}
 	p := &Plan{cluster: c, Nodes: nodes, named: filter(c.Machines(), func(m string) bool { return slices.Contains(lost, m) })}
+	if err := p.useSuccessors(ctx); err != nil {
+		return nil, err
+	}
+	if err := checkMounts(ctx, p.Nodes); err != nil {
+		return nil, err
+	}
 	absent := p.useInstalledRoles()
 	if err := p.classify(); err != nil {
 		return nil, err
@@ -80,7 +82,7 @@ func (c Cluster) Plan(ctx context.Context, lost []string) (*Plan, error) {
 		return nil, err
 	}
 	p.Source = slices.MaxFunc(p.survivors(), compareSources)
-	if err := cmp.Or(p.readControllerListener(), p.includeVoters(absent)); err != nil {
+	if err := cmp.Or(p.readControllerListener(), p.includeVoters(absent), p.findUnused(ctx)); err != nil {
 		return nil, err
 	}
 	resumed, err := p.resume(ctx)

@@ -3,6 +3,7 @@ package recovery
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -33,7 +34,7 @@ esac
 // checkLostAreDown returns an error if a lost controller may still accept connections although SSH does not work, so
 // that it cannot be stopped. It probes from a survivor, whose view of the network is the one that matters.
 func (p *Plan) checkLostAreDown(ctx context.Context) error {
-	return parallel.Each(filter(p.Nodes, func(n *NodeState) bool { return n.Controller && n.Unreachable != nil }), func(n *NodeState) error {
+	return parallel.Each(filter(slices.Concat(p.Nodes, p.unused), func(n *NodeState) bool { return n.Controller && n.Unreachable != nil }), func(n *NodeState) error {
 		text := fmt.Sprintf(probeScript, timeout.Scaled(ctx, dialTimeout).Seconds(), remote.Quote(n.host), p.port)
 		res, err := p.Source.disk.Machine.Run(ctx, remote.Script{Step: "probe a lost controller", Text: text})
 		if err != nil {

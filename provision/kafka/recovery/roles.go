@@ -40,14 +40,33 @@ func (c Cluster) hasSuccessor(n Node) bool {
 }
 
 // useSuccessors exchanges each replaced node for its successor, if that is fully installed and so may register with the node's ID.
-func (c Cluster) useSuccessors(ctx context.Context, nodes []*NodeState) error {
-	successors, err := Cluster{nodes: c.successors, home: c.home}.inspect(ctx)
-	for _, next := range filter(successors, func(n *NodeState) bool { return n.Installed() && n.release != "" }) {
-		if i := slices.IndexFunc(nodes, func(n *NodeState) bool { return n.ID == next.ID && n.replaced }); i >= 0 {
-			next.predecessor, nodes[i] = nodes[i].Machine, next
+// A node that was unreachable when its successor started is still installed, and stays unless it is lost or the successor
+// has metadata.
+func (p *Plan) useSuccessors(ctx context.Context) error {
+	successors, err := Cluster{nodes: p.cluster.successors, home: p.cluster.home}.inspect(ctx)
+	for _, next := range successors {
+		i := slices.IndexFunc(p.Nodes, func(n *NodeState) bool { return n.ID == next.ID })
+		if i >= 0 && p.supersedes(next, p.Nodes[i]) {
+			next.predecessor = p.Nodes[i].Machine
+			next, p.Nodes[i] = p.Nodes[i], next
+		}
+		if i < 0 || next.Machine != p.Nodes[i].Machine { // after a replacement in place, both names lead to the same machine
+			p.unused = append(p.unused, next)
 		}
 	}
 	return err
+}
+
+func (p *Plan) supersedes(next, old *NodeState) bool {
+	switch {
+	case !next.Installed() || next.release == "":
+		return false
+	case old.replaced:
+		return true
+	case !next.enabled || next.Machine == old.Machine:
+		return false
+	}
+	return next.HasMetadata() || !old.HasMetadata() && p.isNamed(old)
 }
 
 // setting returns a value from the node's properties file, or "" if it has no such file.

@@ -92,9 +92,10 @@ func (r *run) steps() []func(context.Context) error {
 	return slices.Concat(restore, elect, rejoin)
 }
 
-// stopLost stops the lost nodes, which may be crash-looping or still running on deleted files.
+// stopLost stops the lost nodes, which may be crash-looping or still running on deleted files, and the obsolete ones.
 func (r *run) stopLost(ctx context.Context) error {
-	return parallel.Each(filter(r.Nodes, func(n *NodeState) bool { return n.Lost && n.Installed() }), func(n *NodeState) error { return r.stop(ctx, n) })
+	lost := filter(r.Nodes, func(n *NodeState) bool { return n.Lost && n.Installed() })
+	return parallel.Each(slices.Concat(lost, r.Obsolete()), func(n *NodeState) error { return r.stop(ctx, n) })
 }
 
 func (r *run) stopSeed(ctx context.Context) error {

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"weir/provision/remote"
 )
 
 // State holds the parts of a file backend checkpoint that ops reads.
@@ -123,6 +125,22 @@ func (s State) Machines(kind string) map[string]bool {
 	return machines
 }
 
+// Connections returns the SSH settings of the machines that have a Host resource, without the secrets.
+func (s State) Connections() map[string]remote.Host {
+	all := map[string]remote.Host{}
+	for _, r := range s.Resources {
+		if r.Kind() == "Host" {
+			var in struct {
+				Machine    string
+				Connection remote.Host
+			}
+			_ = json.Unmarshal(r.Inputs, &in) // skips the encrypted values
+			all[in.Machine] = in.Connection
+		}
+	}
+	return all
+}
+
 // StackType is the type of the root resource, which holds the stack's outputs.
 const StackType = "pulumi:pulumi:Stack"
 
@@ -172,13 +190,8 @@ func (s State) Waiting() (all []Waiting) {
 type Lost struct {
 	Machine  string   `json:"machine"`
 	Services []string `json:"services"`
-	// Connection holds the machine's SSH address.
-	Connection struct {
-		Address string `json:"address"`
-		Port    int    `json:"port"`
-		// Jump is set if the machine is reached through a jump host.
-		Jump json.RawMessage `json:"jump"`
-	} `json:"connection"`
+	// Connection holds the machine's SSH settings, without the secrets.
+	Connection remote.Host `json:"connection"`
 }
 
 // Lost returns the lost machines and their leftover services, sorted by name.
