@@ -136,7 +136,7 @@ stress: setup ## repeat the unit tests that use goroutines or timers while four 
 	@COUNT=$(COUNT) .ci/tools/stress.sh $(PACKAGES)
 
 # The latest release, and the packages that must stay source compatible with it.
-RELEASED := 302d0d0ad4760894e8344441f7daed746f3b8bc6
+RELEASED := d5d3e1b4092357e66fb8e2081cfa88a9d05c75db
 PUBLIC   := infra/weir infra/stack ops/testcluster testenv jobs/behavior jobs/popularity/snapshot
 
 # The defaults are a sample that takes about two minutes on two cores. SAMPLE=1 runs every interruption.

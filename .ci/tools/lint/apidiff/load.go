@@ -9,32 +9,43 @@ import (
 	"golang.org/x/tools/go/packages"
 )
 
-// load returns the public packages of the module in dir, keyed by import path. It reads the compiler's export
-// data, so everything that is already in the build cache is free.
-func load(dir string, public []string) (map[string]*types.Package, error) {
-	loaded, err := packages.Load(&packages.Config{Dir: dir, Mode: packages.NeedName | packages.NeedTypes | packages.NeedModule}, public...)
+// An api holds the packages of one version of the module.
+type api struct {
+	// packages is keyed by import path.
+	packages map[string]*types.Package
+	// nonPublic reports whether a package belongs to the module but is not public.
+	nonPublic func(path string) bool
+}
+
+// load returns the public packages of the module in dir, and those of the other packages that exist. It reads the
+// compiler's export data, so everything that is already in the build cache is free.
+func load(dir string, public, others []string) (api, error) {
+	loaded, err := packages.Load(&packages.Config{Dir: dir, Mode: packages.NeedName | packages.NeedTypes | packages.NeedModule}, slices.Concat(public, others)...)
 	if err != nil {
-		return nil, err
+		return api{}, err
 	}
-	byPath := map[string]*types.Package{}
+	a := api{packages: map[string]*types.Package{}}
 	for _, p := range loaded {
-		if len(p.Errors) > 0 {
-			return nil, p.Errors[0]
+		switch {
+		case p.Name == "" && slices.Contains(others, p.PkgPath):
+			continue
+		case len(p.Errors) > 0:
+			return api{}, p.Errors[0]
+		case p.IllTyped:
+			return api{}, fmt.Errorf("a dependency of %s does not compile", p.PkgPath)
 		}
-		if p.IllTyped {
-			return nil, fmt.Errorf("a dependency of %s does not compile", p.PkgPath)
-		}
-		resolveAliases(p.Types, func(path string) bool {
+		a.packages[p.PkgPath] = p.Types
+		a.nonPublic = func(path string) bool {
 			return strings.HasPrefix(path, p.Module.Path+"/") && !slices.Contains(public, path)
-		})
-		byPath[p.PkgPath] = p.Types
+		}
 	}
 	for _, path := range public {
-		if byPath[path] == nil {
-			return nil, fmt.Errorf("%s is not the import path of a package", path)
+		if a.packages[path] == nil {
+			return api{}, fmt.Errorf("%s is not the import path of a package", path)
 		}
+		resolveAliases(a.packages[path], a.nonPublic)
 	}
-	return byPath, nil
+	return a, nil
 }
 
 // resolveAliases makes facade the declaring package of each non-public type for which it exports an alias.

@@ -1,4 +1,5 @@
 // Apidiff fails if packages of the module in the working directory are incompatible with a released commit.
+// It also compares the fields and methods of the types that they expose from the module's other packages.
 //
 //	apidiff COMMIT PACKAGE...
 //
@@ -9,7 +10,9 @@ package main
 import (
 	"errors"
 	"fmt"
+	"go/types"
 	"os"
+	"strings"
 
 	"golang.org/x/exp/apidiff"
 )
@@ -38,25 +41,35 @@ func check(root, commit string, paths []string) error {
 	if err := extract(root, commit, dir); err != nil {
 		return err
 	}
-	released, err := load(dir, paths)
+	released, err := load(dir, paths, nil)
 	if err != nil {
 		return fmt.Errorf("load commit %.8s: %w", commit, err)
 	}
-	current, err := load(root, paths)
+	exposed := exposedTypes(released.packages, released.nonPublic)
+	if released, err = load(dir, paths, packagesOf(exposed)); err != nil {
+		return fmt.Errorf("load commit %.8s: %w", commit, err)
+	}
+	current, err := load(root, paths, packagesOf(exposed))
 	if err != nil {
 		return fmt.Errorf("load the work tree: %w", err)
 	}
-	var changes []error
+	changes := incompatible("", gather(released.packages, exposed), gather(current.packages, exposed))
 	for _, path := range paths {
-		for _, change := range apidiff.Changes(released[path], current[path]).Changes {
-			if !change.Compatible {
-				changes = append(changes, fmt.Errorf("  %s: %s", path, change.Message))
-			}
-		}
+		changes = append(changes, incompatible(path+": ", released.packages[path], current.packages[path])...)
 	}
 	if len(changes) > 0 {
 		return fmt.Errorf("incompatible changes since %.8s:\n%w\nhint: keep the released names and signatures, and add new ones next to them",
 			commit, errors.Join(changes...))
 	}
 	return nil
+}
+
+func incompatible(prefix string, released, current *types.Package) []error {
+	var changes []error
+	for _, change := range apidiff.Changes(released, current).Changes {
+		if !change.Compatible {
+			changes = append(changes, errors.New("  "+prefix+strings.ReplaceAll(change.Message, exposedPrefix, "")))
+		}
+	}
+	return changes
 }

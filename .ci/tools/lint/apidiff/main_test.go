@@ -36,6 +36,37 @@ func TestCheck_ComparesWithRelease(t *testing.T) {
 	}
 }
 
+func TestCheck_ComparesExposedTypes(t *testing.T) {
+	const (
+		spec  = "type Spec struct{ Disks []*Disk }\n"
+		disk  = "type Disk struct{ Size int }\nfunc (*Disk) Full() bool { return false }\n"
+		other = "type Other struct{ Name string }\nfunc Helper() {}\n"
+	)
+	root, _ := repository(t)
+	write(t, root, "api/api.go", "package api\nimport \"weir/impl\"\nfunc Specs() map[string]impl.Spec { return nil }\n")
+	write(t, root, "impl/impl.go", "package impl\n"+spec+disk+other)
+	write(t, root, "moved/moved.go", "package moved\n"+disk)
+	git(t, root, "add", ".")
+	git(t, root, "commit", "--message", "expose")
+	commit := git(t, root, "rev-parse", "HEAD")
+	for _, c := range []struct{ name, impl, want string }{
+		{"unreachable names removed", spec + disk, ""},
+		{"field added", spec + strings.Replace(disk, "Size int", "Size, Free int", 1), ""},
+		{"type moved behind an alias", "import \"weir/moved\"\ntype Disk = moved.Disk\n" + spec, ""},
+		{"type moved without an alias", "import \"weir/moved\"\ntype Spec struct{ Disks []*moved.Disk }", "weir/impl.Disk: removed"},
+		{"field changed", spec + strings.Replace(disk, "Size int", "Size string", 1), "weir/impl.Disk.Size: changed from int to string"},
+		{"method removed", spec + "type Disk struct{ Size int }", "Disk).Full: removed"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			write(t, root, "impl/impl.go", "package impl\n"+c.impl)
+			err := check(root, commit, []string{"weir/api"})
+			if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+				t.Errorf("got error %v, want %q", err, c.want)
+			}
+		})
+	}
+}
+
 func TestCheck_ExplainsShallowClone(t *testing.T) {
 	root, commit := repository(t)
 	git(t, root, "commit", "--allow-empty", "--message", "later")
