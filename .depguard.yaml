@@ -32,6 +32,13 @@ testenv:
   allow: [weir/provision/hint$]
   deny:
     weir/: testenv only creates machines; only its tests may import weir packages other than provision/hint
+days:
+  files: ["**/testenv/days/**"]
+  listMode: lax
+  allow: [weir/testenv$]
+  deny:
+    weir/: the random days check weir independently, so they may use only its command line
+    github.com/IBM/sarama: the random days need a client that weir does not use
 infra:
   files: ["**/infra/**"]
   listMode: lax

@@ -1,0 +1,84 @@
+//go:build soak
+
+package days
+
+import (
+	"context"
+	"flag"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"weir/testenv"
+)
+
+var (
+	seed  = flag.Uint64("seed", 1, "the seed; an even one sets requireConfirmation")
+	steps = flag.Int("steps", 100, "the number of steps before the final rolling restart")
+)
+
+const (
+	// maxFaults ends a day on a cluster that is damaged beyond use.
+	maxFaults = 12
+	// firstRetentionCheck is how long after its start a broker first applies retention, plus one check interval.
+	firstRetentionCheck = 33 * time.Second
+)
+
+func TestDays_KRaft_Soak(t *testing.T)     { runDay(t, false) }
+func TestDays_ZooKeeper_Soak(t *testing.T) { runDay(t, true) }
+
+func runDay(t *testing.T, zookeeper bool) {
+	d := beginDay(t, zookeeper)
+	defer d.summarize()
+	for d.steps < *steps && d.faults < maxFaults {
+		d.act()
+		d.restoreHealth("--skip console") // that check starts two JVMs
+	}
+	d.perform(step{line: "ops roll --yes " + gateTimeout, routine: true})
+	time.Sleep(firstRetentionCheck) // the absence of a deletion is no event
+	d.perform(step{line: "ops status"})
+	d.restoreHealth("")
+}
+
+func beginDay(t *testing.T, zookeeper bool) *day {
+	p, err := newProject(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	sweep := func() {
+		if _, err := testenv.Sweep(context.WithoutCancel(t.Context()), stack); err != nil {
+			t.Error(err)
+		}
+	}
+	sweep()
+	t.Cleanup(sweep)
+	d := &day{
+		t: t, random: rand.New(rand.NewPCG(*seed, 0)), project: p,
+		facts: facts{}, records: records{}, maintenance: map[int]bool{}, accepted: map[string]int{}, refused: map[string]int{},
+	}
+	d.declare(declaration{zookeeper: zookeeper, strict: *seed%2 == 0, fileValue: "1000", topics: map[string]topic{}})
+	if r := d.ops("ops up --yes"); r.code != 0 {
+		t.Fatalf("the installation failed:\n%s", r.output)
+	}
+	d.script = append(d.script, "ops up --yes")
+	d.declared.applyTo(d.facts)
+	return d
+}
+
+// summarize logs the number of steps by command and, after a failure, the day as a script.
+func (d *day) summarize() {
+	d.t.Logf("seed %d: %d steps, %d faults", *seed, d.steps, d.faults)
+	commands := maps.Clone(d.accepted)
+	maps.Copy(commands, d.refused)
+	for _, command := range slices.Sorted(maps.Keys(commands)) {
+		d.t.Logf("  %-28s %3d succeeded, %3d failed or were refused", command, d.accepted[command], d.refused[command])
+	}
+	if d.t.Failed() {
+		d.t.Logf("repeat it with: go test -tags soak -v -timeout 0 ./testenv/days -run %s -seed %d -steps %d\n"+
+			"#!/bin/bash\n# After each command, the test wrote a record with a timestamp %s in the past to every partition.\nexport PULUMI_STACK=%s B=%s\n%s\n%s",
+			d.t.Name(), *seed, *steps, recordAge, stack, strings.Join(bootstrap(1, 2, 3, 4), ","), d.declared.shellFunction(), strings.Join(d.script, "\n"))
+	}
+}

@@ -1,0 +1,159 @@
+package days
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// maxAdvice is the number of times that the operator may follow the advice of `ops verify` before the cluster is healthy.
+const maxAdvice = 5
+
+// suggested matches a command up to the end of its clause, because JSON output does not quote it.
+var suggested = regexp.MustCompile("bin/ops (.+?)(`|[,;:.] | \\(| (?:or|and|to|if|which|then|again|after|before|when|once|first) |$)")
+
+type finding struct{ Found, Next string }
+
+// restoreHealth runs `ops verify`, and follows its advice until it passes.
+func (d *day) restoreHealth(flags string) {
+	followed := map[string]bool{}
+	for round := 0; ; round++ {
+		r := d.ops("ops verify -o json " + flags)
+		if r.code == 0 {
+			if d.stopped != 0 {
+				d.fault(r, "verify passes while broker %d is stopped", d.stopped)
+			}
+			return
+		}
+		findings := findingsOf(r)
+		if round == maxAdvice {
+			d.fault(result{}, "verify still fails after its advice was followed: %+v", findings)
+			d.t.FailNow() // later steps would report the same
+		}
+		d.t.Logf("    verify: exit code %d, %+v", r.code, findings[:min(1, len(findings))])
+		d.follow(findings, followed)
+	}
+}
+
+func findingsOf(r result) (all []finding) {
+	var report struct {
+		Error  string
+		Checks []struct{ Findings []finding }
+	}
+	if err := json.Unmarshal([]byte(r.stdout), &report); err != nil {
+		return []finding{{Found: r.output}}
+	}
+	for _, c := range report.Checks {
+		all = append(all, c.Findings...)
+	}
+	if len(all) == 0 {
+		return []finding{{Found: r.output}}
+	}
+	return all
+}
+
+// follow takes the first advice that changes something. Of two alternatives, it tries the command before an edit of the stack file.
+func (d *day) follow(findings []finding, followed map[string]bool) {
+	for _, f := range findings {
+		line := commandIn(f.Next)
+		if strings.HasPrefix(f.Next, "declare ") && (line == "" || followed[line]) {
+			d.declareAsFound()
+			return
+		}
+		if line != "" && !followed[line] {
+			followed[line] = true
+			if r := d.perform(d.advised(line)); r.code != 0 {
+				d.followHint(r, followed)
+			}
+			return
+		}
+	}
+	clear(followed) // the failures may be transient, or an earlier command may work now
+}
+
+// followHint follows the hint of a command that failed.
+func (d *day) followHint(r result, followed map[string]bool) {
+	_, hint, _ := strings.Cut(r.output, "\nhint: ")
+	if line := commandIn(hint); line != "" && !followed[line] {
+		followed[line] = true
+		d.perform(d.advised(line))
+	}
+}
+
+// commandIn returns the first command in a text that the day can run, with its confirmation.
+func commandIn(text string) string {
+	for _, found := range suggested.FindAllStringSubmatch(text, -1) {
+		line := "ops " + strings.Replace(found[1], " --stack "+stack, "", 1)
+		if line == "ops preview" { // its plan is then applied
+			line = "ops up"
+		}
+		if command := commandOf(line); command == "ops up" || command == "ops repair" {
+			return line + " --yes --no-verify"
+		} else if slices.ContainsFunc(actions(), func(a action) bool { return a.command == command }) {
+			return line + " --yes"
+		}
+	}
+	return ""
+}
+
+// advised returns the step for a command that weir suggested. It may bring the cluster closer to the stack file.
+func (d *day) advised(line string) step {
+	if fields := strings.Fields(line); commandOf(line) == "ops maintenance disable" {
+		maps.DeleteFunc(d.maintenance, func(id int, _ bool) bool { return slices.Contains(fields, machine(id)) })
+	}
+	return step{line: line, effect: d.declared.applyTo, optional: true}
+}
+
+// declareAsFound edits the declared topics to match the cluster, and applies the stack file.
+func (d *day) declareAsFound() {
+	next := d.declared.clone()
+	for name, declared := range next.topics {
+		if found, exists := d.facts.topic(name); exists {
+			declared.partitions, declared.config = found.partitions, found.config
+			next.topics[name] = declared
+		}
+	}
+	d.update(next, "", false)
+}
+
+// update edits the stack file and applies it. If that fails, the operator reverts the edit.
+func (d *day) update(next declaration, flags string, routine bool) {
+	previous := d.declared
+	d.declare(next)
+	r := d.perform(step{line: "ops up --yes --no-verify" + flags, routine: routine, effect: func(f facts) {
+		next.applyTo(f)
+		for name, t := range previous.topics {
+			if _, remains := next.topics[name]; !remains && t.deleteData {
+				f.deleteTopic(name)
+			}
+		}
+	}})
+	if r.code != 0 {
+		d.declare(previous)
+	}
+}
+
+func (d *day) declare(next declaration) {
+	if err := d.project.declare(next); err != nil {
+		d.t.Fatal(err)
+	}
+	d.script = append(d.script, fmt.Sprintf("declare_topics %s '%s'", next.fileValue, next.topicList()))
+	d.declared = next
+}
+
+func TestCommandIn_FindsTheFirstChange(t *testing.T) {
+	for text, want := range map[string]string{
+		"declare it, or revert it with bin/ops repair --stack STACK --revert-topics":         "ops repair --revert-topics --yes --no-verify",
+		"check `bin/ops status`, then run `bin/ops topic reassign --stack STACK a --to 1,2`": "ops topic reassign a --to 1,2 --yes",
+		"bin/ops topic elect --stack STACK a, which moves the leaders":                       "ops topic elect a --yes",
+		"bin/ops logs --stack STACK k-1":                                                     "",
+	} {
+		if got := commandIn(strings.ReplaceAll(text, "STACK", stack)); got != want {
+			t.Errorf("%q: got %q, want %q", text, got, want)
+		}
+	}
+}
