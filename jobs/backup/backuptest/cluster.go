@@ -25,6 +25,8 @@ type Cluster struct {
 	Topics map[string]*Topic
 	// Members holds the groups that have members.
 	Members map[string]bool
+	// Denials counts the unauthorized topics in offset requests, which a broker logs.
+	Denials int
 	// Before, if it is not nil, runs before each request, and After after it. An error fails the request.
 	Before, After func(kmsg.Request) error
 

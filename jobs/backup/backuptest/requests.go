@@ -260,9 +260,18 @@ func (c *Cluster) fetchOffsets(r *kmsg.OffsetFetchRequest) kmsg.Response {
 	for _, g := range r.Groups {
 		group := kmsg.OffsetFetchResponseGroup{Group: g.Group}
 		for name, t := range c.Topics {
+			i := slices.IndexFunc(g.Topics, func(wanted kmsg.OffsetFetchRequestGroupTopic) bool { return wanted.Topic == name })
+			if i < 0 && (g.Topics != nil || len(t.Groups[g.Group]) == 0) {
+				continue
+			} else if t.Denied {
+				c.Denials++
+				continue
+			}
 			topic := kmsg.OffsetFetchResponseGroupTopic{Topic: name}
 			for p, o := range t.Groups[g.Group] {
-				topic.Partitions = append(topic.Partitions, kmsg.OffsetFetchResponseGroupTopicPartition{Partition: p, Offset: o.Offset, Metadata: &o.Metadata})
+				if i < 0 || slices.Contains(g.Topics[i].Partitions, p) {
+					topic.Partitions = append(topic.Partitions, kmsg.OffsetFetchResponseGroupTopicPartition{Partition: p, Offset: o.Offset, Metadata: &o.Metadata})
+				}
 			}
 			group.Topics = append(group.Topics, topic)
 		}

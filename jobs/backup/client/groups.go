@@ -12,8 +12,11 @@ import (
 	"weir/jobs/backup/archive"
 )
 
-// groupsPerRequest keeps the responses small.
-const groupsPerRequest = 200
+// These limits keep the responses small. A response has an entry for each group and requested partition.
+const (
+	groupsPerRequest  = 200
+	entriesPerRequest = 50_000
+)
 
 // Groups lists the groups that can have committed offsets, and whether each has members. It fails unless all brokers respond.
 func (c *Client) Groups(ctx context.Context, m *Metadata) (active map[string]bool, _ error) {
@@ -54,16 +57,39 @@ func (c *Client) coordinators(ctx context.Context, groups ...string) (map[string
 	return all, nil
 }
 
-// Committed returns the committed offsets of the groups, by topic.
+// Committed returns the committed offsets of the groups, by topic. The brokers omit the topics that the client may not describe,
+// and log a denial for each.
 func (c *Client) Committed(ctx context.Context, groups ...string) (map[string][]archive.GroupOffset, error) {
+	return c.committed(ctx, nil, groups, groupsPerRequest)
+}
+
+// CommittedIn is like [Client.Committed], but requests only the given topics.
+func (c *Client) CommittedIn(ctx context.Context, topics []*Topic, groups ...string) (map[string][]archive.GroupOffset, error) {
+	var wanted []kmsg.OffsetFetchRequestGroupTopic
+	partitions := 0
+	for _, t := range topics {
+		one := kmsg.OffsetFetchRequestGroupTopic{Topic: t.Name}
+		for p := range t.Leaders {
+			one.Partitions = append(one.Partitions, int32(p))
+		}
+		wanted, partitions = append(wanted, one), partitions+len(t.Leaders)
+	}
+	if partitions == 0 {
+		return map[string][]archive.GroupOffset{}, nil
+	}
+	return c.committed(ctx, wanted, groups, min(groupsPerRequest, 1+entriesPerRequest/partitions))
+}
+
+// committed requests all topics if topics is nil.
+func (c *Client) committed(ctx context.Context, topics []kmsg.OffsetFetchRequestGroupTopic, groups []string, perRequest int) (map[string][]archive.GroupOffset, error) {
 	all := map[string][]archive.GroupOffset{}
-	for some := range slices.Chunk(groups, groupsPerRequest) {
+	for some := range slices.Chunk(groups, perRequest) {
 		coordinators, err := c.coordinators(ctx, some...)
 		if err != nil {
 			return nil, err
 		}
 		for address, groups := range coordinators {
-			if err := c.addCommitted(ctx, address, groups, all); err != nil {
+			if err := c.addCommitted(ctx, address, topics, groups, all); err != nil {
 				return nil, err
 			}
 		}
@@ -76,10 +102,10 @@ func (c *Client) Committed(ctx context.Context, groups ...string) (map[string][]
 	return all, nil
 }
 
-func (c *Client) addCommitted(ctx context.Context, address string, groups []string, all map[string][]archive.GroupOffset) error {
+func (c *Client) addCommitted(ctx context.Context, address string, topics []kmsg.OffsetFetchRequestGroupTopic, groups []string, all map[string][]archive.GroupOffset) error {
 	request := &kmsg.OffsetFetchRequest{Version: 8}
 	for _, group := range groups {
-		request.Groups = append(request.Groups, kmsg.OffsetFetchRequestGroup{Group: group})
+		request.Groups = append(request.Groups, kmsg.OffsetFetchRequestGroup{Group: group, Topics: topics})
 	}
 	response, err := Send[*kmsg.OffsetFetchResponse](ctx, c, address, request)
 	if err != nil {

@@ -61,7 +61,7 @@ func (w *Writer) observe(ctx context.Context) error {
 	}
 	// The commit log starts before the groups' offsets are read, and the other logs end afterwards.
 	commitsEnd := w.Client.Offsets(ctx, client.LastStable, slices.DeleteFunc(slices.Clone(topics), func(t *client.Topic) bool { return t.Name != archive.OffsetsTopic })...)
-	o.groups, w.problem = w.groupOffsets(ctx)
+	o.groups, w.problem = w.groupOffsets(ctx, topics)
 	o.settings = w.Client.Settings(ctx, names...)
 	o.start, o.end = w.Client.Offsets(ctx, client.LogStart, topics...), w.Client.Offsets(ctx, client.LastStable, topics...)
 	o.high = w.Client.Offsets(ctx, client.HighWatermark, topics...)
@@ -83,7 +83,7 @@ func (w *Writer) observe(ctx context.Context) error {
 }
 
 // groupOffsets also queries the known groups, because no broker lists a group while its coordinator moves.
-func (w *Writer) groupOffsets(ctx context.Context) (map[string][]archive.GroupOffset, error) {
+func (w *Writer) groupOffsets(ctx context.Context, topics []*client.Topic) (map[string][]archive.GroupOffset, error) {
 	groups, err := w.Client.Groups(ctx, w.metadata)
 	if err != nil {
 		return nil, err
@@ -94,7 +94,11 @@ func (w *Writer) groupOffsets(ctx context.Context) (map[string][]archive.GroupOf
 		}
 	}
 	maps.DeleteFunc(groups, func(name string, _ bool) bool { return strings.HasPrefix(name, archive.RestoreGroupPrefix) })
-	return w.Client.Committed(ctx, slices.Sorted(maps.Keys(groups))...)
+	names := slices.Sorted(maps.Keys(groups))
+	if slices.Contains(w.Patterns, ".*") { // the service may describe every topic, and this request does not grow with their partitions
+		return w.Client.Committed(ctx, names...)
+	}
+	return w.Client.CommittedIn(ctx, slices.DeleteFunc(slices.Clone(topics), func(t *client.Topic) bool { return t.Name == archive.OffsetsTopic }), names...)
 }
 
 // endMissing ends the generations whose topics are gone. A list of all topics also omits the unauthorized ones, so it requests

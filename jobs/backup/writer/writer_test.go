@@ -134,6 +134,19 @@ func TestCheckpoint_KeepsGroupsIfCoordinatorFails(t *testing.T) {
 	wantText(t, b.Writer.Status().Problem, "unreachable")
 }
 
+func TestCheckpoint_RequestsOnlyOffsetsOfCoveredTopics(t *testing.T) {
+	b := backuptest.New()
+	b.Options.Patterns, b.Create("other", 1, nil).Denied = []string{"orders.*"}, true
+	b.Commit("other", archive.GroupOffset{Group: "shop"})
+	b.Checkpoint(t) // no topic matches yet
+	b.Create("orders", 2, nil)
+	b.Commit("orders", archive.GroupOffset{Group: "shop", Partition: 1, Offset: 7})
+	wantText(t, b.Checkpoint(t).In(archive.Active, "orders").Groups, "[{shop 1 7 }]")
+	if b.Denials > 0 {
+		t.Errorf("got %d denials, want none", b.Denials)
+	}
+}
+
 func TestCheckpoint_StoresBufferAfterClusterIsGone(t *testing.T) {
 	b, _ := newBackup(t, "delete")
 	b.Produce("orders", "c")
