@@ -75,10 +75,13 @@ type Topic struct {
 	State      State  `json:"state"`
 	// Since is the time at which the generation became active.
 	Since time.Time `json:"since"`
-	// Damaged is true if a segment was found to be damaged.
-	Damaged bool `json:"damaged,omitempty"`
+	// Damaged is true if a segment was found to be damaged, and DamagedSegment is the lowest such number. Earlier releases did not
+	// write the number.
+	Damaged        bool   `json:"damaged,omitempty"`
+	DamagedSegment *int64 `json:"damagedSegment,omitempty"`
 	Stored
 	Observed
+	join *join
 }
 
 // UnknownOffset is the first offset of a partition that has had no leader since its copy began.
@@ -164,6 +167,11 @@ func (t *Topic) Offsets() (n int64) {
 		n += next - max(0, t.First[p])
 	}
 	return n
+}
+
+// RecordBytes returns the average size of a stored offset.
+func (t *Topic) RecordBytes() float64 {
+	return float64(t.Bytes-t.ExpiredBytes) / float64(max(1, t.Offsets()))
 }
 
 // Live reports whether records are still added to the generation.

@@ -41,8 +41,11 @@ func (s *Segment) split(payload []byte) error {
 
 // Segment reads a segment. Its Number is set even if there is an error.
 func (a Archive) Segment(ctx context.Context, t *Topic, n int64) (*Segment, error) {
+	if t.join != nil {
+		return t.join.segment(ctx, a, n)
+	}
 	s := &Segment{Number: n}
-	return s, a.read(ctx, Key(t.Sequence(), n), s, s.split)
+	return s, a.read(ctx, t.Key(n), s, s.split)
 }
 
 // Segments are read ahead up to both of these limits. The size is estimated from the previous segment.

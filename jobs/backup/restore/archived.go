@@ -38,5 +38,5 @@ func (v view) checkArchived(ctx context.Context, p *point) error {
 	if c != nil && readable < t.NextSegment && (v.at.IsZero() || c.Time.Before(v.at)) {
 		recent = "; to restore only the later records, add --since " + FormatTime(c.Time)
 	}
-	return refuse(fmt.Sprintf(unarchive, archive.Key(t.Sequence(), t.FirstSegment), archive.Key(t.Sequence(), readable-1), recent), "%v", cause)
+	return refuse(fmt.Sprintf(unarchive, t.Key(t.FirstSegment), t.Key(readable-1), recent), "%v", cause)
 }

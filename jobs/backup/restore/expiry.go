@@ -30,7 +30,7 @@ func retentionLimit(settings map[string]string, name string) (int64, bool) {
 
 // planExpiry estimates from the backup, because the records are not in Kafka yet.
 func (r Request) planExpiry(ctx context.Context, t *Topic) error {
-	p, final, size := t.point, t.marker.Limits, recordBytes(t.point.source)
+	p, final, size := t.point, t.marker.Limits, t.point.source.RecordBytes()
 	add := func(name string, records int64) {
 		if records > 0 {
 			t.Expiries = append(t.Expiries, Expiry{name + "=" + final[name], records, int64(float64(records) * size), name != "cleanup.policy"})
@@ -54,10 +54,6 @@ func (r Request) planExpiry(ctx context.Context, t *Topic) error {
 		add("cleanup.policy", t.Offsets)
 	}
 	return nil
-}
-
-func recordBytes(t *archive.Topic) float64 {
-	return float64(t.Bytes-t.ExpiredBytes) / float64(max(1, t.Offsets()))
 }
 
 // olderThan counts the point's offsets before a timestamp. It bisects the segments, and so assumes that timestamps mostly increase.

@@ -47,6 +47,8 @@ type selection struct {
 	IncludeExpired bool      `json:"includeExpired,omitempty"`
 	// Generation is the copy that is read. Earlier releases did not write it.
 	Generation int64 `json:"generation,omitempty"`
+	// Joined is the number of segments that are read from its predecessors.
+	Joined int64 `json:"joined,omitempty"`
 }
 
 // flags describes how the options of a request must change to match the selection.

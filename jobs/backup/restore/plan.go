@@ -191,7 +191,8 @@ func (r Request) planTopic(ctx context.Context, t *Topic, v view, cluster *clien
 	if err := r.planRecords(ctx, t, v); err != nil || t.Action == Resume {
 		return err
 	}
-	t.marker = &marker{selection: selection{t.point.source.ID, v.head.Number, v.head.Time, r.At, r.Since, r.IncludeExpired, t.point.source.Generation}}
+	t.marker = &marker{selection: selection{t.point.source.ID, v.head.Number, v.head.Time, r.At, r.Since, r.IncludeExpired, t.point.source.Generation, t.point.source.Joined()}}
+	r.describeNewer(ctx, t, cluster)
 	if existing == nil {
 		return r.planCreation(ctx, t, len(cluster.Brokers))
 	}
@@ -219,6 +220,7 @@ func (r Request) resumedView(ctx context.Context, t *Topic, v view) (view, error
 	if source := v.generation(t.Source); source == nil || source.ID != m.SourceID || !v.head.Time.Equal(m.HeadTime) {
 		return v, errOtherSource
 	}
+	v.unjoined = m.Joined == 0
 	return v, nil
 }
 
@@ -240,7 +242,7 @@ func (r Request) planRecords(ctx context.Context, t *Topic, v view) (err error) 
 	}
 	if err == nil && t.Action != Resume {
 		err = v.checkArchived(ctx, t.point)
-	} else if err == nil && t.marker.Generation != 0 && t.marker.Generation != t.point.source.Generation {
+	} else if err == nil && t.marker.Generation != 0 && (t.marker.Generation != t.point.source.Generation || t.marker.Joined != t.point.source.Joined()) {
 		err = errOtherSource
 	}
 	if err != nil {
@@ -252,12 +254,20 @@ func (r Request) planRecords(ctx context.Context, t *Topic, v view) (err error) 
 	if len(r.Damaged) > 0 && v.after == nil {
 		t.point.lose(damage, repairBackup, "%v", r.Damaged[0])
 	}
-	t.describe(v)
 	if err := v.checkDamage(ctx, t.point); err != nil {
 		return err
 	}
-	if err := r.planGroups(ctx, t, v); err != nil || slices.Equal(t.point.from, t.point.retained) {
+	if err := r.planGroups(ctx, t, v); err != nil {
 		return err
+	}
+	if err := t.planPartitions(ctx, v, generation); err != nil {
+		return err
+	}
+	if t.describe(v); r.IncludeExpired {
+		t.describeOmittedCopies(v)
+	}
+	if slices.Equal(t.point.from, t.point.retained) {
+		return nil
 	}
 	return t.describeSince(r.Since)
 }
@@ -287,7 +297,7 @@ func (r Request) planGroups(ctx context.Context, t *Topic, v view) error {
 		return nil
 	}
 	err := v.replayCommits(ctx, p)
-	p.Groups = slices.DeleteFunc(slices.Clone(p.Groups), func(o archive.GroupOffset) bool { return o.Offset < 0 || int(o.Partition) >= t.Partitions })
+	p.Groups = slices.DeleteFunc(slices.Clone(p.Groups), func(o archive.GroupOffset) bool { return o.Offset < 0 || int(o.Partition) >= len(p.from) })
 	for _, o := range p.Groups {
 		t.Groups = append(t.Groups, o.Group)
 	}
@@ -305,7 +315,7 @@ func (t *Topic) describe(v view) {
 		t.Time = cmp.Or(source.CompleteAt, source.Since)
 	}
 	for i, from := range p.from {
-		t.Offsets, expired = t.Offsets+p.until[i]-from, expired+min(p.retained[i], archive.At(source.Next, i))-max(0, archive.At(source.First, i))
+		t.Offsets, expired = t.Offsets+p.until[i]-from, expired+min(p.retained[i], archive.At(source.Next, i))-v.firstStored(source, i)
 	}
 	if expired > 0 {
 		t.note("Kafka had already deleted %d older offsets by then; --include-expired also restores any of them in the backup", expired)
@@ -324,6 +334,33 @@ func (t *Topic) describe(v view) {
 	}
 	if earlier := v.earlierLog(source); earlier != nil {
 		t.warn("an earlier log of this topic was %s; to restore that one instead, select only this topic and pass %s", earlier.State, lastTime(earlier))
+	}
+}
+
+// describeNewer counts the records after the end of the backup, if the cluster is the backup's source. Such records are normal
+// between two checkpoints, so they are a warning only if the next one is overdue.
+func (r Request) describeNewer(ctx context.Context, t *Topic, cluster *client.Metadata) {
+	source, live, report := t.point.source, cluster.Topics[t.Source], t.note
+	if !r.At.IsZero() || !source.Live() || cluster.ClusterID != r.Head.ClusterID {
+		return
+	}
+	if !r.Now().Before(r.Head.LeaseUntil) {
+		report = t.warn
+		report("no checkpoint has arrived since %s", FormatTime(r.Head.Time))
+	}
+	if live == nil || live.ID() != source.ID {
+		return
+	}
+	var newer int64
+	for p, end := range r.Client.Offsets(ctx, client.HighWatermark, live)[live.Name] { // a restore must not wait for an offline partition
+		if end.Err != nil {
+			report("cannot count the newer records of topic %s: %v", t.Source, end.Err)
+			return
+		}
+		newer += max(0, end.Offset-archive.At(source.Next, p))
+	}
+	if newer > 0 {
+		report("topic %s has up to %d newer records, which are not restored", t.Source, newer)
 	}
 }
 

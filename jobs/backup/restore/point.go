@@ -64,7 +64,7 @@ func (w *window) seek(ctx context.Context, a archive.Archive, t *archive.Topic) 
 // bisection, this reads none of them.
 func skipSegments(t *archive.Topic, c *archive.Checkpoint, offsets []int64) *archive.Topic {
 	rest := *t
-	if was := c.Find(t); was != nil && (archive.Progress{Next: offsets}).Reached(was.Next) {
+	if was := c.Find(t); was != nil && t.Joined() == 0 && (archive.Progress{Next: offsets}).Reached(was.Next) {
 		rest.FirstSegment = max(t.FirstSegment, was.NextSegment)
 	}
 	return &rest
@@ -96,8 +96,8 @@ type point struct {
 // point selects the records of a generation from source, which is a copy of the same log.
 func (v view) point(ctx context.Context, t, source *archive.Topic, includeExpired bool) (p *point, err error) {
 	p = &point{source: source, Observed: v.observed(t)}
-	for !v.complete(p.source) && v.successor(p.source) != nil { // it was superseded while a transaction was open
-		p.source = v.successor(p.source)
+	for !v.complete(p.source) && v.head.Successor(p.source) != nil { // it was superseded while a transaction was open
+		p.source = v.head.Successor(p.source)
 	}
 	if p.window, err = v.window(ctx, t, p.source); err != nil {
 		return nil, err
@@ -105,13 +105,18 @@ func (v view) point(ctx context.Context, t, source *archive.Topic, includeExpire
 	older := v.beforeSince(t)
 	for i, until := range p.until {
 		retained := max(0, archive.At(t.First, i))
-		if !includeExpired {
+		if includeExpired {
+			retained = v.firstStored(t, i)
+		} else {
 			retained = max(retained, archive.At(p.Start, i))
 		}
 		from := max(retained, archive.At(older.End, i), archive.At(older.Next, i))
 		p.retained, p.from, p.until[i] = append(p.retained, retained), append(p.from, from), max(from, until)
 	}
-	p.source = skipSegments(v.intactCopy(p), v.since, p.from)
+	if p.source, err = v.withPredecessors(ctx, v.intactCopy(p), p.from); err != nil {
+		return nil, err
+	}
+	p.source = skipSegments(p.source, v.since, p.from)
 	if err := p.findUncommitted(ctx, v.archive); err != nil {
 		return p, err
 	}
@@ -140,16 +145,4 @@ func (p *point) findUncommitted(ctx context.Context, a archive.Archive) error {
 		p.uncommitted, err = findUncommitted(ctx, a, p.source, first, p.window)
 	}
 	return p.damaged(err)
-}
-
-// intactCopy returns a later generation instead of a damaged one, if it has the same records.
-func (v view) intactCopy(p *point) *archive.Topic {
-	t := p.source
-	for next := v.successor(t); next != nil && t.Damaged && !t.Compacted(); next = v.successor(t) {
-		if len(next.Gaps) > 0 || !(archive.Progress{Next: p.from}).Reached(next.First) {
-			break
-		}
-		t = next
-	}
-	return t
 }

@@ -99,7 +99,7 @@ func (w *window) locate(ctx context.Context, a archive.Archive, t *archive.Topic
 // laterCopy returns the point in the generation that superseded its source, if only that one has all of its records. Otherwise it
 // returns p.
 func (v view) laterCopy(ctx context.Context, t *archive.Topic, p *point, includeExpired bool) (*point, error) {
-	next := v.successor(p.source)
+	next := v.head.Successor(p.source)
 	if next == nil || next.Damaged || len(p.losses) == 0 {
 		return p, nil
 	}

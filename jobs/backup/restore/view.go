@@ -18,6 +18,8 @@ type view struct {
 	at time.Time
 	// since is the last checkpoint up to the time before which records are omitted, or nil.
 	since *archive.Checkpoint
+	// unjoined is true if an interrupted restore reads only one generation, which earlier releases always did.
+	unjoined bool
 }
 
 func newView(ctx context.Context, a archive.Archive, head *archive.Checkpoint, at, since time.Time) (v view, err error) {
@@ -66,20 +68,10 @@ func (v view) generation(name string) (found *archive.Topic) {
 	return found
 }
 
-// successor returns the copy of the same log that has superseded a generation, or nil.
-func (v view) successor(t *archive.Topic) *archive.Topic {
-	for _, next := range v.generations(t.Name) {
-		if t.State == archive.Superseded && next.Generation > t.Generation && next.ID == t.ID {
-			return next
-		}
-	}
-	return nil
-}
-
 // log returns a generation as a checkpoint has it, or the copy that had superseded it by then. It can be nil.
 func (v view) log(c *archive.Checkpoint, t *archive.Topic) *archive.Topic {
 	found := c.Find(t)
-	if next := v.successor(t); next != nil && (found == nil || found.State == archive.Superseded) {
+	if next := v.head.Successor(t); next != nil && (found == nil || found.State == archive.Superseded) {
 		return cmp.Or(v.log(c, next), found)
 	}
 	return found
@@ -89,7 +81,7 @@ func (v view) log(c *archive.Checkpoint, t *archive.Topic) *archive.Topic {
 func (v view) beforeSince(t *archive.Topic) *archive.Topic {
 	for _, earlier := range v.generations(t.Name) {
 		was := v.since.Find(earlier)
-		for ; was != nil && was.State != archive.Recopying && was.State != archive.Superseded && earlier != nil; earlier = v.successor(earlier) {
+		for ; was != nil && was.State != archive.Recopying && was.State != archive.Superseded && earlier != nil; earlier = v.head.Successor(earlier) {
 			if earlier == t {
 				return was
 			}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/hex"
 	"os"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -47,6 +48,30 @@ func TestStoredBackups_KeepTheirCompactedRanges(t *testing.T) {
 	if err = cmp.Or(err, r.Check(plan)); err == nil || !strings.Contains(err.Error(), "compaction can have removed") || len(r.Head.Topics) != 2 {
 		t.Errorf("got %v and %d generations", err, len(r.Head.Topics))
 	}
+}
+
+// Its first generation has a damaged segment, and two records that Kafka had deleted before the second copy.
+func TestStoredBackups_JoinTheirGenerations(t *testing.T) {
+	b := backuptest.New()
+	storedHistory(b, func() { b.Sleep(2 * time.Second) })
+	b.Store.Objects = readObjects(t, "testdata/d5d3e1b4.txt")
+	target := backuptest.NewCluster("target")
+	r := restore.Request{Archive: b.Archive, Head: b.Head(t), Client: target.Client(), Topics: []string{"orders"}, IncludeExpired: true, Now: b.Clock}
+	plan, err := r.Plan(t.Context())
+	if err == nil {
+		err = r.Run(t.Context(), plan, func(*restore.Topic, float64) {})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := target.Topics["orders"].Contents(), b.Topics["orders"].Contents(); !reflect.DeepEqual(got, want) {
+		t.Errorf("restored %q, want %q", got, want)
+	}
+	b.Topics["orders"].Partitions[0].Start = 2
+	b.Sleep(time.Minute)
+	b.Produce("orders", "d")
+	b.Checkpoint(t)
+	b.WantRestored(t, b.Store, "orders")
 }
 
 // compactedHistory returns a time at which a record was current that Kafka compacted before it was copied.

@@ -36,12 +36,15 @@ func (w *Writer) Check(ctx context.Context, sequence string, n int64) error {
 		if w.scrubCredit -= s.Size; !archive.IsDamaged(err) {
 			return err
 		}
-		w.damaged(t, err)
+		w.damaged(t, n, err)
 	}
 	return nil
 }
 
-func (w *Writer) damaged(t *archive.Topic, err error) {
+func (w *Writer) damaged(t *archive.Topic, segment int64, err error) {
+	if was := t.DamagedSegment; was == nil || segment < *was || *was < t.FirstSegment {
+		t.DamagedSegment = &segment
+	}
 	if !t.Damaged {
 		t.Damaged = true
 		w.incident("%v", err)

@@ -122,7 +122,7 @@ func (w *Writer) adoptSegments(ctx context.Context, t *archive.Topic) error {
 		case errors.Is(err, fs.ErrNotExist):
 			return nil
 		case archive.IsDamaged(err):
-			w.damaged(t, err)
+			w.damaged(t, t.NextSegment, err)
 		case err != nil:
 			return err
 		default:
