@@ -39,8 +39,16 @@ func newBackupCluster(t *testing.T, stack, network string, brokers int) backupCl
 	return backupCluster{newTestProject(t), stack, network, brokers, "4.4.0"}
 }
 
-// up applies the cluster with more sections. Secrets can follow them, with an indentation of two spaces.
+// up applies the cluster with more sections.
 func (c backupCluster) up(t *testing.T, sections string) string {
+	t.Helper()
+	c.declare(t, sections)
+	defer c.run(t, 0, "env --client app")
+	return c.run(t, 0, "up --yes --no-verify")
+}
+
+// declare writes the stack file with more sections. Secrets can follow them, with an indentation of two spaces.
+func (c backupCluster) declare(t *testing.T, sections string) {
 	t.Helper()
 	text := "config:\n  weir:cluster:\n    machines:\n"
 	for i := 1; i <= c.brokers; i++ {
@@ -62,8 +70,6 @@ func (c backupCluster) up(t *testing.T, sections string) string {
 	if err := c.write(c.stack, text); err != nil {
 		t.Fatal(err)
 	}
-	defer c.run(t, 0, "env --client app")
-	return c.run(t, 0, "up --yes --no-verify")
 }
 
 func (c backupCluster) args(line string) []string {

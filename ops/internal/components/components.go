@@ -13,6 +13,7 @@ import (
 	"weir/ops/internal/components/monitoring"
 	"weir/ops/internal/components/spark"
 	"weir/ops/internal/connection"
+	"weir/provision/inventory"
 )
 
 // All returns the optional components in dependency order.
@@ -39,6 +40,16 @@ func JobsOf(kind string) *descriptor.Jobs {
 		}
 	}
 	return nil
+}
+
+// JobWarnings returns the warnings of the cluster's components about a plan that changes or removes jobs.
+func JobWarnings(ctx context.Context, s *connection.Session, declared inventory.Cluster) (warnings []string) {
+	for _, c := range All() {
+		if c.JobWarnings != nil && c.Declared(s.Cluster) {
+			warnings = append(warnings, c.JobWarnings(ctx, s, declared)...)
+		}
+	}
+	return warnings
 }
 
 // TopicNotes returns the notes of the cluster's components about topics that are about to be removed or created.

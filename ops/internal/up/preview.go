@@ -59,6 +59,7 @@ Use -o markdown to format the plan, including any error, as a GitHub or GitLab c
 			err = errors.Join(preflight(changes, err), err)
 			shown = d.Stack != ""
 			d.Error = a.ExpandCommands(d.Error)
+			d.Warnings = append(d.Warnings, a.warnAboutJobs(c.Context(), s, d)...)
 			if *format == app.Markdown {
 				for _, w := range s.Config.Warnings() {
 					d.Warnings = append(d.Warnings, w.String())

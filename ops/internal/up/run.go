@@ -143,6 +143,7 @@ func (r *run) confirmPlan(ctx context.Context) (err error) {
 	}
 	r.noteInternalReplicas(r.stack, r.joined)
 	r.noteTopics(ctx, r.planned)
+	r.warnAboutJobs(ctx, r.stack, r.planned)
 	if err := r.confirmChanges(r.stack, r.confirmed, r.planned, r.progress); err != nil {
 		return err
 	}

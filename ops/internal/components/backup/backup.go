@@ -22,7 +22,7 @@ func Descriptor() descriptor.Component {
 		Descriptor: backup.Descriptor(),
 		Declared:   func(c inventory.Cluster) bool { return len(c.Backups) > 0 },
 		Check:      &descriptor.Check{Title: "backups are running and up to date", Limit: checkLimit, Layer: descriptor.Processing, Run: check},
-		Commands:   descriptor.Commands{"backup": command}, TopicNotes: topicNotes,
+		Commands:   descriptor.Commands{"backup": command}, TopicNotes: topicNotes, JobWarnings: jobWarnings,
 	}
 }
 

@@ -30,7 +30,7 @@ The command is safe to schedule. It does not prompt, has one temporary topic at 
 no other topic or consumer group. It deletes that topic even after a failure or an interrupt.
 
 The exit code is 10 if a sample cannot be restored, differs from its source, or is minutes behind,
-or if the backup's service is down.`,
+if its topic has a gap or known damage, or if the backup's service does not respond.`,
 		Example: `  ops backup drill
   ops backup drill main --topic orders --sample-mib 1024`,
 	}
@@ -66,7 +66,7 @@ func (a commands) drill(ctx context.Context, o opened, r drill.Request) (drill.R
 	report, end := a.startProgress("choosing the samples")
 	defer end()
 	r.Archive, r.Head, r.Damaged, r.Client, r.StaleBefore = o.Archive, o.head, o.damaged, c, a.staleBefore(o)
-	r.Now, r.Rand, r.Progress = a.Console.Now, rand.New(rand.NewPCG(rand.Uint64(), 0)), report
+	r.NextHead, r.Now, r.Rand, r.Progress = a.nextHead(ctx, o), a.Console.Now, rand.New(rand.NewPCG(rand.Uint64(), 0)), report
 	result, err := r.Run(ctx)
 	if err == nil && o.stopped(ctx) {
 		for _, s := range result.Samples {

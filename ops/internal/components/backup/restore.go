@@ -93,7 +93,7 @@ func (a commands) restore(ctx context.Context, o opened, r restore.Request, k *a
 	shown := map[*restore.Topic]int{}
 	a.warn(plan, shown)
 	if r.At.IsZero() && o.stopped(ctx) {
-		a.Console.Warn(o.stoppedText() + "; newer records are not restored\n" + hint.Line("if the cluster still has the topic, first start the service with `ops repair`"))
+		a.Console.Warn(o.stoppedText() + "; newer records are not restored\n" + hint.Line("if the cluster still has the topic, first start the service with `ops repair`, or restart it if it hangs (docs/runbooks.md#a-backup-is-failing)"))
 	}
 	if err := r.Check(plan); err != nil {
 		return withHint(err, "")

@@ -109,10 +109,10 @@ func ago(t, now time.Time) string { return max(0, now.Sub(t)).Round(time.Second)
 
 var errNotResponding = errors.New("the service is not responding")
 
-// stopped reports whether the service of a declared backup is down. Its checkpoints show that only minutes later. A service that
-// is slow or reports a problem does not count, because that also happens during a leader election.
+// stopped reports whether the service of a declared backup is down or hangs. Its checkpoints show that only minutes later. A
+// service that reports a problem does not count, because that also happens during a leader election.
 func (o opened) stopped(ctx context.Context) bool {
-	return o.declared != nil && errors.Is(callService(ctx, o.session, *o.declared, http.MethodGet, "/healthy"), errNotResponding)
+	return o.declared != nil && errors.Is(callService(ctx, o.session, *o.declared, http.MethodGet, "/healthy"), errNotResponding) && ctx.Err() == nil
 }
 
 // stoppedText describes the consequence of [opened.stopped].
@@ -129,9 +129,7 @@ func callService(ctx context.Context, s *connection.Session, b inventory.Backup,
 		return err
 	}
 	response, err := (&http.Transport{DialContext: s.On(b.Machine).DialContext, DisableKeepAlives: true}).RoundTrip(request)
-	if err != nil && ctx.Err() != nil {
-		return fmt.Errorf("the service did not respond in time: %w", err)
-	} else if err != nil {
+	if err != nil {
 		return fmt.Errorf("%w: %w", errNotResponding, err)
 	}
 	defer response.Body.Close()

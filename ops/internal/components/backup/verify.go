@@ -30,9 +30,10 @@ values, headers, timestamps and order with the records that the cluster still ha
 
 If a declared backup has a damaged segment, its service then copies that topic again.
 
-The exit code is 10 if there is a damaged object, a gap or a difference, or if --live finds that the
-backup is minutes behind or its service is down. A topic whose first copy is running is listed, but
-is not a failure.`,
+The exit code is 10 if there is a gap, a difference, or a damaged object whose records have not all
+been copied again. With --live, it is also 10 if the backup is minutes behind, if its service does not
+respond, or if Kafka has deleted records that it does not have. A topic whose first copy is running is
+listed, but is not a failure.`,
 		Example: `  ops backup verify
   ops backup verify main --live --topic orders`,
 	}
@@ -63,7 +64,7 @@ func (a commands) verify(ctx context.Context, o opened, r audit.Request, live bo
 			return audit.Result{}, err
 		}
 		defer closePool()
-		r.Live, r.StaleBefore, r.NextHead = c, a.staleBefore(o), a.nextHead(ctx, o)
+		r.Live, r.StaleBefore, r.NextHead, r.Now = c, a.staleBefore(o), a.nextHead(ctx, o), a.Console.Now
 	}
 	report, end := a.startProgress("reading the backup")
 	defer end()

@@ -36,6 +36,8 @@ type Component struct {
 	CommandGroup string
 	// TopicNotes returns notes about topics that are about to be removed or created.
 	TopicNotes func(ctx context.Context, s *connection.Session, removed, created []string) []string
+	// JobWarnings returns warnings about a plan that changes or removes jobs. The session has the applied cluster.
+	JobWarnings func(ctx context.Context, s *connection.Session, declared inventory.Cluster) []string
 }
 
 // Commands holds the constructors of top-level commands, by name.

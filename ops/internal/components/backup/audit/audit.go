@@ -13,6 +13,7 @@ import (
 
 	"weir/jobs/backup/archive"
 	"weir/jobs/backup/client"
+	"weir/jobs/backup/restore"
 	"weir/jobs/fetch"
 )
 
@@ -35,20 +36,21 @@ type Request struct {
 	Live *client.Client
 	// StaleBefore is the time up to which a topic of that cluster must be stored.
 	StaleBefore time.Time
-	// NextHead waits for a newer checkpoint, and returns nil if there is none. It can be nil.
+	// NextHead waits for a newer checkpoint, and returns nil if no new one arrives. If it is nil, only Head is checked.
 	NextHead func() (*archive.Checkpoint, error)
+	Now      func() time.Time
 	Progress func(text string)
 }
 
 // Result is the outcome of a verification.
 type Result struct {
-	// Intact is true if there is no problem, except in generations that have been copied again.
+	// Intact is true if there is no problem, except for damage whose records have all been copied again.
 	Intact bool `json:"intact"`
 	// CompleteAt is the time up to which the verified topics are stored, except for those in their first copy.
 	CompleteAt time.Time `json:"completeAt"`
 	// Checkpoints is the number of checkpoints that were read.
 	Checkpoints int64 `json:"checkpoints"`
-	// Problems lists the damaged checkpoints, and the cluster's topics that are missing from the backup.
+	// Problems lists the damaged checkpoints, and the cluster's topics and deleted records that are missing from the backup.
 	Problems []string `json:"problems,omitempty"`
 	// Copying lists the topics whose first copy is running. Only their stored part was verified.
 	Copying []string `json:"copying,omitempty"`
@@ -65,7 +67,7 @@ type Topic struct {
 	Records  int64    `json:"records"`
 	Compared int64    `json:"compared"`
 	Problems []string `json:"problems,omitempty"`
-	// Replaced is true if the generation is damaged, and a later one has the records that Kafka still had.
+	// Replaced is true if the generation is damaged, but a later one has all records of the damaged segments.
 	Replaced bool `json:"replaced,omitempty"`
 	// Unreported is a damaged segment that the service does not know about.
 	Unreported *Segment `json:"-"`
@@ -143,6 +145,7 @@ func (r Request) readCheckpoints(ctx context.Context, result *Result) error {
 func (r Request) readTopic(ctx context.Context, t *archive.Topic, live *comparison) (*Topic, error) {
 	result := &Topic{Name: t.Name, Generation: t.Generation, State: string(t.State)}
 	var decoder fetch.Decoder
+	firstDamaged := t.NextSegment
 	for s, err := range r.Archive.Segments(ctx, t, t.FirstSegment, t.NextSegment) {
 		r.Progress(fmt.Sprintf("reading %s: %d%%", t.Name, 100*result.Segments/(t.NextSegment-t.FirstSegment)))
 		if result.Segments++; err == nil {
@@ -152,8 +155,9 @@ func (r Request) readTopic(ctx context.Context, t *archive.Topic, live *comparis
 			err = live.compare(ctx, s, result)
 		}
 		if archive.IsDamaged(err) {
-			if result.Problems, live = append(result.Problems, err.Error()), nil; !t.Damaged {
-				result.Unreported = &Segment{t.Sequence(), s.Number}
+			result.Problems, live, firstDamaged = append(result.Problems, err.Error()), nil, min(firstDamaged, s.Number)
+			if known := t.DamagedSegment; !t.Damaged || known == nil || *known > firstDamaged || *known < t.FirstSegment {
+				result.Unreported = &Segment{t.Sequence(), firstDamaged}
 			}
 		} else if err != nil {
 			return nil, err
@@ -162,13 +166,15 @@ func (r Request) readTopic(ctx context.Context, t *archive.Topic, live *comparis
 			return result, nil
 		}
 	}
-	result.Replaced = len(result.Problems) > 0 && len(t.Gaps) == 0 && t.Damaged && (t.State == archive.Superseded || t.State == archive.Abandoned)
-	if result.Replaced && t.State == archive.Superseded {
-		result.Problems = append(result.Problems, "a restore to a time before "+t.SeenAt.Format(time.RFC3339)+" can miss records that Kafka had deleted or compacted by then")
+	if firstDamaged < t.NextSegment {
+		replaced, err := r.replaced(ctx, t, firstDamaged)
+		if result.Replaced = replaced && len(r.gaps(t)) == 0; err != nil {
+			return nil, err
+		} else if !replaced && t.Damaged && t.State == archive.Superseded {
+			result.Problems = append(result.Problems, "the second copy does not have the records that Kafka had deleted or compacted by then, so a restore to a time before "+restore.FormatTime(t.SeenAt)+" can be refused")
+		}
 	}
-	for _, gap := range r.relevantGaps(t) {
-		result.Problems = append(result.Problems, fmt.Sprintf("Kafka deleted %s before they were copied", gap))
-	}
+	result.Problems = append(result.Problems, r.gaps(t)...)
 	if len(t.LostTombstones) > 0 && t.State != archive.Superseded && t.State != archive.Abandoned {
 		result.Problems = append(result.Problems, "tombstones can have expired before they were copied, and the topic has not been copied again")
 	}

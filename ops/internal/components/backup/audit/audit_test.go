@@ -56,11 +56,22 @@ func TestRun(t *testing.T) {
 		{"missing segment", "delete", func(b *backuptest.Backup, _ log) { delete(b.Store.Objects, segment) }, false, segment + " is damaged"},
 		{"damaged checkpoint", "delete", func(b *backuptest.Backup, _ log) { b.Store.Damage("checkpoints/0000000/001") }, false, "checksum mismatch"},
 		{"repaired segment", "delete", func(b *backuptest.Backup, _ log) {
-			b.Store.Damage(segment)
-			for range 10 {
+			recopy(t, b, segment)
+		}, true, "mismatch] 3 of 3 []"},
+		{"repaired segment after the deleted records", "delete", func(b *backuptest.Backup, l log) {
+			l.Start = 1
+			recopy(t, b, "topics/orders/1/0000000/001")
+		}, true, "mismatch] 2 of 2 []"},
+		{"only segment with deleted records", "delete", func(b *backuptest.Backup, l log) { l.Start = 1; recopy(t, b, segment) }, false, "the second copy does not have"},
+		{"only segment with overwritten values", "compact", func(b *backuptest.Backup, l log) { l.Remove(0, 1); recopy(t, b, segment) }, false, "the second copy does not have"},
+		{"lost records have expired", "delete", func(b *backuptest.Backup, l log) {
+			l.Start = 1
+			recopy(t, b, segment)
+			b.Writer.Keep = 4 * time.Second
+			for range 4 {
 				b.Checkpoint(t)
 			}
-		}, true, "compacted by then] 3 of 3 []"},
+		}, true, "2 of 2 []"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			b := backuptest.New()
@@ -77,6 +88,50 @@ func TestRun(t *testing.T) {
 			}
 			if err != nil || result.Intact != c.intact || !strings.Contains(got, c.want) {
 				t.Errorf("got %t, %q, %v; want %t, %q", result.Intact, got, err, c.intact, c.want)
+			}
+		})
+	}
+}
+
+// recopy damages a segment, and runs the writer until it has copied the topic again.
+func recopy(t *testing.T, b *backuptest.Backup, segment string) {
+	b.Store.Damage(segment)
+	for range 10 {
+		b.Checkpoint(t)
+	}
+}
+
+func TestRun_ReportsDeletedRecordsAfterTheLastCheckpoint(t *testing.T) {
+	for _, c := range []struct {
+		name            string
+		fetched, writes bool
+		wait            time.Duration
+		want            string
+	}{
+		{"frozen service", false, false, 5 * time.Second, "false [orders: Kafka has deleted offsets 1 to 1 of partition 0, which are not in the last checkpoint"},
+		{"next checkpoint has a gap", false, true, 0, "false [orders: Kafka deleted offsets 1 to 1 of partition 0 before they were copied]"},
+		{"next checkpoint has the records", true, true, 0, "true []"},
+		{"next checkpoint is not due", true, false, 0, "true []"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			b := backuptest.New()
+			l := b.Create("orders", 2, nil).Partitions[0]
+			b.Produce("orders", "a")
+			head := b.Checkpoint(t)
+			if b.Produce("orders", "b", "c"); c.fetched {
+				if _, err := b.Writer.Copy(t.Context()); err != nil {
+					t.Fatal(err)
+				}
+			}
+			l.Start = 2
+			result, err := Request{Archive: b.Archive, Head: head, Live: b.Client(), Now: b.Clock, Progress: func(string) {}, NextHead: func() (*archive.Checkpoint, error) {
+				if b.Sleep(c.wait); !c.writes {
+					return nil, nil
+				}
+				return b.Checkpoint(t), nil
+			}}.Run(t.Context())
+			if got := fmt.Sprint(result.Intact, result.Problems); err != nil || !strings.HasPrefix(got, c.want) {
+				t.Errorf("got %s, %v; want %s", got, err, c.want)
 			}
 		})
 	}

@@ -30,6 +30,7 @@ func (r Request) checkCoverage(ctx context.Context, selected func(string) bool, 
 		}
 	}
 	newest := r.Head
+	var topics []*client.Topic
 	for _, name := range slices.Sorted(maps.Keys(cluster.Topics)) {
 		live := cluster.Topics[name]
 		if !covered(name) || !selected(name) {
@@ -37,6 +38,7 @@ func (r Request) checkCoverage(ctx context.Context, selected func(string) bool, 
 		} else if newest, err = r.discovered(newest, live); err != nil {
 			return nil, err
 		}
+		topics = append(topics, live)
 		switch t := newest.In(archive.Active, name); {
 		case !tracks(newest, live) || t.CompleteAt.IsZero() && !r.copying(t):
 			result.Problems = append(result.Problems, fmt.Sprintf("the backup has no complete copy of topic %s, and is not making progress with it", name))
@@ -44,6 +46,17 @@ func (r Request) checkCoverage(ctx context.Context, selected func(string) bool, 
 			result.Copying = append(result.Copying, name)
 		case t.CompleteAt.Before(r.StaleBefore):
 			result.Problems = append(result.Problems, fmt.Sprintf("the backup has topic %s only up to %s", name, t.CompleteAt.Format(time.RFC3339)))
+		}
+	}
+	if r.NextHead != nil {
+		uncopied, err := r.Uncopied(ctx, newest, topics...)
+		if err != nil {
+			return nil, err
+		}
+		for _, t := range topics {
+			for _, problem := range uncopied[t.Name] {
+				result.Problems = append(result.Problems, t.Name+": "+problem)
+			}
 		}
 	}
 	return cluster, r.checkAbsent(ctx, cluster, selected, result)
@@ -86,12 +99,4 @@ func (r Request) discovered(head *archive.Checkpoint, live *client.Topic) (*arch
 		head = next
 	}
 	return head, nil
-}
-
-// relevantGaps is empty for a topic that exclude matches, because that setting is the remedy for a topic whose records are purged.
-func (r Request) relevantGaps(t *archive.Topic) []archive.Gap {
-	if excluded, err := archive.Matcher(r.Head.Exclude); err == nil && excluded(t.Name) {
-		return nil
-	}
-	return t.Gaps
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"regexp"
+	"slices"
 	"time"
 
 	"weir/jobs/backup/archive"
@@ -28,9 +29,11 @@ type Request struct {
 	Bytes int64
 	// StaleBefore is the time up to which a topic of this cluster must be stored.
 	StaleBefore time.Time
-	Now         func() time.Time
-	Rand        *rand.Rand
-	Progress    func(text string)
+	// NextHead waits for a newer checkpoint, and returns nil if no new one arrives.
+	NextHead func() (*archive.Checkpoint, error)
+	Now      func() time.Time
+	Rand     *rand.Rand
+	Progress func(text string)
 }
 
 // Result is the outcome of a drill.
@@ -74,15 +77,38 @@ func (r Request) Run(ctx context.Context) (result Result, _ error) {
 		return result, err
 	}
 	result.Passed, result.SameCluster = true, cluster.ClusterID == r.Head.ClusterID
+	losses, err := r.losses(ctx, topics, cluster)
+	if err != nil {
+		return result, err
+	}
 	for _, t := range topics {
 		s := &Sample{Topic: t.Name}
 		if err := r.drill(ctx, t, s, result.SameCluster); err != nil {
 			return result, fmt.Errorf("topic %s: %w", t.Name, err)
 		}
+		s.Problems = append(slices.DeleteFunc(s.Problems, func(p string) bool { return slices.Contains(losses[t.Name], p) }), losses[t.Name]...)
 		result.Samples, result.Passed = append(result.Samples, s), result.Passed && len(s.Problems) == 0
 	}
 	result.estimate(active(r.Head))
 	return result, nil
+}
+
+// losses returns the topics' losses, which a sample of the newest records does not show.
+func (r Request) losses(ctx context.Context, topics []*archive.Topic, cluster *client.Metadata) (map[string][]string, error) {
+	check := audit.Request{Archive: r.Archive, Head: r.Head, Live: r.Client, NextHead: r.NextHead, Now: r.Now}
+	var sources []*client.Topic
+	for _, t := range topics {
+		if source := cluster.Topics[t.Name]; source != nil && cluster.ClusterID == r.Head.ClusterID {
+			sources = append(sources, source)
+		}
+	}
+	losses, err := check.Uncopied(ctx, r.Head, sources...)
+	for i := 0; err == nil && i < len(topics); i++ {
+		var stored []string
+		stored, err = check.Losses(ctx, topics[i])
+		losses[topics[i].Name] = append(stored, losses[topics[i].Name]...)
+	}
+	return losses, err
 }
 
 func (r Request) drill(ctx context.Context, t *archive.Topic, s *Sample, compare bool) (err error) {

@@ -38,6 +38,21 @@ func newFixture(t *testing.T) *fixture {
 	}}
 }
 
+// purge writes a record, and deletes all records before it is copied.
+func (f *fixture) purge() {
+	f.Produce("orders", "d")
+	f.Topics["orders"].Partitions[0].Start = 4
+}
+
+// recopy deletes the first record, damages a segment, and runs the writer until it has copied the topic again.
+func (f *fixture) recopy(t *testing.T, segment string) {
+	f.Topics["orders"].Partitions[0].Start = 1
+	f.Store.Damage("topics/orders/1/0000000/" + segment)
+	for range 20 {
+		f.request.Head = f.Checkpoint(t)
+	}
+}
+
 func onProduce(do func()) func(kmsg.Request) error {
 	return func(r kmsg.Request) error {
 		if r.Key() == int16(kmsg.Produce) {
@@ -61,6 +76,13 @@ func TestRun(t *testing.T) {
 		{"unknown topic", func(f *fixture) { f.request.Topics = []string{"orders", "order"} }, false, "that matches order\n"},
 		{"damage", func(f *fixture) { f.Store.Damage("topics/orders/1/0000000/001") }, false, "is damaged"},
 		{"stopped service", func(f *fixture) { f.request.StaleBefore = f.Now }, false, "only up to"},
+		{"deleted while the service is frozen", func(f *fixture) {
+			f.request.NextHead = func() (*archive.Checkpoint, error) { f.Sleep(time.Minute); return nil, nil }
+			f.purge()
+		}, false, "0 of 2 [Kafka has deleted offsets 3 to 3"},
+		{"gap before the sample", func(f *fixture) { f.purge(); f.Produce("orders", "e"); f.request.Head = f.Checkpoint(t) }, false, "1 of 1 [Kafka deleted offsets 3 to 3"},
+		{"lost records before the sample", func(f *fixture) { f.recopy(t, "000") }, false, "2 of 2 [object topics/orders/1/0000000/000 is damaged"},
+		{"damage was repaired", func(f *fixture) { f.recopy(t, "001") }, true, "2 of 2 []"},
 		{"different source", func(f *fixture) {
 			f.Topics["orders"].Partitions[0].Remove(2, 3)
 			f.Topics["orders"].Partitions[0].Append(fetchtest.Values(2, 1, "x"), false)
