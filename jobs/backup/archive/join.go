@@ -37,7 +37,7 @@ func (a Archive) Redundant(ctx context.Context, t, successor *Topic) (int64, err
 // Join returns a generation that begins with the records which only its predecessor has, because Kafka deleted them before the
 // second copy. Their segments precede later.FirstSegment, so the numbers can be negative. The result is only for reading.
 //
-// The predecessor must not be compacted, because the second copy can lack the tombstones for its records.
+// The predecessor must not be compacted, because the tombstones for its records can be missing from the second copy.
 func (a Archive) Join(ctx context.Context, earlier, later *Topic) (_ *Topic, err error) {
 	t, needed := *later, *earlier
 	if needed.NextSegment, err = a.Redundant(ctx, earlier, later); err != nil {
