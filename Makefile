@@ -106,7 +106,7 @@ check: shellcheck ## run the linters: formatting, vet, staticcheck, ShellCheck a
 	cd .ci/tools/lint && go test -count 1 ./... # the test cache ignores changes outside that module
 	go test -C .ci/tools/package $(QUICK) ./sbom
 
-# Scripts without a shebang are sent to /bin/sh. The installed ones must keep their bytes, because a change would restart
+# Scripts without a shebang are sent to /bin/sh. The ones that start servers must keep their bytes, because a change would restart
 # brokers, so they cannot have directives for the variables that they share with other files, or for word splitting.
 SHELLCHECK := PATH="$(CURDIR)/bin:$$PATH" shellcheck --severity=warning --exclude=SC1007
 SCRIPTS     = $(shell find .ci infra jobs ops provision testenv -name '*.sh' ! -path '*/testdata/*' ! -path '*/node_modules/*')

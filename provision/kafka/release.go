@@ -5,11 +5,8 @@ import (
 	"context"
 	"embed"
 	"fmt"
-	"io/fs"
-	"path"
 	"regexp"
 	"slices"
-	"strings"
 	"sync"
 
 	"weir/provision/release"
@@ -17,12 +14,6 @@ import (
 )
 
 //go:generate go run ./generate
-
-// programs holds the start scripts, the tool scripts and their logging configuration. bin/0.8 holds the tools
-// whose classes had different names in Kafka 0.8.
-//
-//go:embed bin config
-var programs embed.FS
 
 // Release returns the lock for a Kafka version that is built into weir. See [ReleaseIn].
 func Release(version string) (release.Lock, error) { return ReleaseIn("", version) }
@@ -86,31 +77,12 @@ func ReleaseFrom(version, from, checksum string) (release.Lock, error) {
 	return withPrograms(l)
 }
 
-// kafka4Replacer adapts the Kafka 3 scripts to Kafka 4, which moved some tool classes and uses Log4j 2. This
-// avoids a second, nearly identical set of scripts.
-func kafka4Replacer(v Version) *strings.Replacer {
-	pairs := []string{
-		"kafka.admin.AclCommand", "org.apache.kafka.tools.AclCommand",
-		"kafka.admin.BrokerApiVersionsCommand", "org.apache.kafka.tools.BrokerApiVersionsCommand",
-		"kafka.tools.ConsoleProducer", "org.apache.kafka.tools.ConsoleProducer",
-		"-Dlog4j.configuration=file:", "-Dlog4j2.configurationFile=",
-		"log4j.properties", "log4j2.properties",
-		"Kafka 3", "Kafka 4",
-	}
-	if v.Features.Has(MovedDumpLog) {
-		pairs = append(pairs, "kafka.tools.DumpLogSegments", "org.apache.kafka.tools.DumpLogSegments")
-	}
-	if v.Features.Has(MovedConfigCommand) || v.Name == WrongConfigCommand {
-		pairs = append(pairs, "kafka.admin.ConfigCommand", "org.apache.kafka.tools.ConfigCommand")
-	}
-	return strings.NewReplacer(pairs...)
-}
-
-// WrongConfigCommand is the version whose kafka-configs.sh names a class that it does not have. Correcting the script
-// would change the release's digest, and so restart the brokers of every cluster that runs this version.
+// WrongConfigCommand is the version whose release contains a kafka-configs.sh with a class that it does not have. [Tools]
+// has the corrected script.
 const WrongConfigCommand = "4.3.2"
 
-// configCommand returns the shell command that runs Kafka's ConfigCommand on a machine.
+// configCommand returns the shell command that runs Kafka's ConfigCommand on a machine. Changing it would make
+// the installed renewal scripts drift.
 func (s Spec) configCommand() string {
 	if s.Version == WrongConfigCommand {
 		return s.Release.Link() + "/bin/kafka-run-class.sh kafka.admin.ConfigCommand"
@@ -118,43 +90,8 @@ func (s Spec) configCommand() string {
 	return s.Release.Link() + "/bin/kafka-configs.sh"
 }
 
-// programsOf returns glob patterns for the embedded files that belong in a version's release, and a function
-// that adapts their contents to that version.
-func programsOf(version string) (globs []string, edit func(string) string) {
-	v, known := LookUp(version)
-	switch {
-	case known && !v.Features.Has(BrokerClients):
-		globs = []string{"bin/lib.sh", "bin/kafka-run-class.sh", "bin/*-server-*.sh", "bin/0.8/*.sh", "config/*.properties"}
-	case known && v.Features.Has(MovedTools):
-		return []string{"bin/lib.sh", "bin/kafka-*.sh", "config/4/*.properties"}, kafka4Replacer(v).Replace
-	default:
-		globs = []string{"bin/*.sh", "config/*.properties"}
-	}
-	return globs, func(text string) string { return text }
-}
-
 func withPrograms(l release.Lock) (release.Lock, error) {
-	globs, edit := programsOf(l.Version)
-	var items []release.Item
-	for _, pattern := range globs {
-		files, err := fs.Glob(programs, pattern)
-		if err != nil {
-			return release.Lock{}, err
-		}
-		for _, f := range files {
-			text, err := programs.ReadFile(f)
-			if err != nil {
-				return release.Lock{}, err
-			}
-			dir, _, _ := strings.Cut(f, "/")
-			items = append(items, release.Item{
-				Place: dir + "/" + path.Base(f), Text: edit(string(text)),
-				// Only files with a shebang are executable; lib.sh is sourced.
-				Executable: strings.HasPrefix(string(text), "#!"),
-			})
-		}
-	}
-	l = l.With(items...)
+	l = l.With(packedPrograms(l.Version)...)
 	if err := l.Validate(); err != nil {
 		return release.Lock{}, fmt.Errorf("release %s: %w", l, err)
 	}

@@ -21,11 +21,13 @@ type tree struct {
 	env []string
 }
 
-func newTree(t *testing.T) tree {
+func newTree(t *testing.T) tree { return newTreeOf(t, "3.9.2") }
+
+func newTreeOf(t *testing.T, version string) tree {
 	t.Helper()
 	// The space in the path checks that the scripts quote everything.
 	tr := tree{dir: filepath.Join(t.TempDir(), "a release")}
-	l, err := kafka.Release("3.9.2")
+	l, err := kafka.Release(version)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,6 +35,9 @@ func newTree(t *testing.T) tree {
 		if i.Text != "" {
 			tr.write(t, i.Place, i.Text, i.Executable)
 		}
+	}
+	for _, tool := range kafka.Tools(version) {
+		tr.write(t, "bin/"+tool.Name, tool.Content, true)
 	}
 	tr.write(t, "path/java", "#!/bin/sh\nfor a; do printf '<%s>\\n' \"$a\"; done\n", true)
 	tr.write(t, "path/systemctl", "#!/bin/sh\necho systemctl \"$@\"\n", true)

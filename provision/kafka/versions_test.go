@@ -50,7 +50,7 @@ func TestAllSeries_HaveLocksAndTables(t *testing.T) {
 	}
 }
 
-// A changed digest restarts every broker that runs the release.
+// A changed digest restarts every broker that runs the release. The tools in bin are not part of it.
 func TestRelease_KeepsItsDigest(t *testing.T) {
 	for version, want := range map[string]string{"0.8.2.1": "7bef8c70871f", "3.9.2": "59bdddfee0e2", "4.3.2": "300be73f284c", "4.4.0": "a2de5e31822a"} {
 		l, err := kafka.Release(version)

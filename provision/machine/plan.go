@@ -80,6 +80,7 @@ type Step struct {
 	keepContent bool              // the content is already correct, so only the owner and mode are set
 	time        time.Time         // mtime to give the file; zero means the current time
 	file        *File
+	toolOf      string // the directory of the release, if the file is a tool
 	release     *Release
 	dir         *Directory
 	service     *Service

@@ -27,6 +27,8 @@ type Release struct {
 	Fixed Fixed
 	// Accepts lists the series, such as "4.3" for 4.3.2, whose data this version can use despite Fixed.
 	Accepts []string
+	// Tools must be the same for all components that share the release.
+	Tools []Tool
 }
 
 // Series returns a version without its last part, such as "4.3" for 4.3.2.
@@ -52,7 +54,12 @@ type ObservedRelease struct {
 	// modifications, such as "libs/x.jar is missing".
 	Altered bool
 	Changes []string
+	// StaleTools holds the tools that differ, by name. They do not make the tree altered.
+	StaleTools map[string]StaleTool
 }
+
+// maxTreeChanges limits the listing of a tree's changes, in bytes.
+const maxTreeChanges = 16384
 
 // Damage explains why a manifest is not trusted.
 type Damage struct {
@@ -69,7 +76,7 @@ func observeReleases(b *strings.Builder, s State) {
   [ -f "$1/SHA256SUMS" ] || return 0
   if [ ! -f "$1.tree" ]; then changes=unknown
   elif tree "$1" | cmp -s "$1.tree" -; then changes=
-  else changes=$(tree "$1" | comm -3 "$1.tree" - 2>/dev/null | head -c 16384 | base64 -w0); fi
+  else changes=$(tree "$1" | comm -3 "$1.tree" - 2>/dev/null | head -c ` + fmt.Sprint(maxTreeChanges) + ` | base64 -w0); fi
   row "$1" "$changes"
 }
 `)
@@ -80,6 +87,7 @@ func observeReleases(b *strings.Builder, s State) {
 	for _, dir := range unique(dirs) {
 		fmt.Fprintf(b, "release %s\n", remote.Quote(dir))
 	}
+	observeTools(b, s)
 }
 
 // treeFunction prints the fingerprint of a tree: one line per entry with its name, type, mode, owner, group,
@@ -105,6 +113,9 @@ func readReleases(s State, a scriptOutput, o *Observed) error {
 		r := ObservedRelease{Digest: digest, Altered: f[1] != ""}
 		if data, err := base64.StdEncoding.DecodeString(f[1]); err == nil {
 			r.Changes = treeChanges(string(data))
+			if i := slices.IndexFunc(s.Releases, func(want Release) bool { return want.Dir() == f[0] && len(want.Tools) > 0 }); i >= 0 {
+				r.StaleTools, r.Altered = readTools(s.Releases[i], a, string(data))
+			}
 		}
 		o.Releases[f[0]] = r
 	}
@@ -155,6 +166,7 @@ func (d *differ) releases() {
 			step.Action, step.Detail = Change, "modified manually: "+r.Dir()
 			d.add(step)
 		}
+		d.tools(r, !ok || is.differs(r))
 	}
 }
 
@@ -169,6 +181,8 @@ func (d *drift) releases() {
 			d.add("release", r.Dir(), "missing", r.Name+" "+r.Version)
 		case tree.differs(r):
 			d.add("release", r.Dir(), strings.TrimSpace("modified manually "+FormatList(tree.Changes)), r.Name+" "+r.Version)
+		default:
+			d.tools(r)
 		}
 		switch link := d.is.Links[r.Link()]; link {
 		case r.Dir():

@@ -63,6 +63,9 @@ func applyScript(steps []Step, sizes map[int]packSize) string {
 	if slices.ContainsFunc(steps, func(s Step) bool { return s.reserve != nil }) {
 		b.WriteString(mount.ReserveFunctions())
 	}
+	if slices.ContainsFunc(steps, func(s Step) bool { return s.toolOf != "" }) {
+		b.WriteString(toolFunctions)
+	}
 	var u pendingReload
 	for i, s := range steps {
 		if s.Kind == "service" && (s.Action == Start || s.Action == Restart) {
@@ -144,6 +147,9 @@ func (s Step) command(steps []Step, i int, size packSize) string {
 		words := []string{f.Path, f.Owner, f.Group, octal(f.Mode), fmt.Sprint(size.bytes), Digest(f.Content)}
 		if !s.time.IsZero() {
 			words = append(words, fmt.Sprint(s.time.Unix()))
+		}
+		if s.toolOf != "" {
+			return "put " + remote.QuoteAll(words...) + "\nfingerprint " + remote.QuoteAll(s.toolOf, path.Base(f.Path))
 		}
 		return "put " + remote.QuoteAll(words...)
 	case "manifest":

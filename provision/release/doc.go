@@ -10,7 +10,7 @@
 // [Store.WithLocks] resolves any other release and writes its lock file into the project.
 //
 // The tree includes a SHA256SUMS file, whose own SHA-256 is the release digest. A machine that verifies both
-// has exactly the locked release, however it was delivered.
+// has exactly the locked release, however it was delivered. Package machine may then replace its tool scripts.
 //
 // Guarantees:
 //   - Blobs are verified when they enter the store and again whenever they are packed.

@@ -111,6 +111,7 @@ func (c Config) software(component string) machine.Release {
 		return r
 	}
 	r.Version = cmp.Or(c.Kafka.Version, kafka.DefaultVersion)
+	r.Tools = kafka.Tools(r.Version)
 	if c.Kafka.Release != nil {
 		return r
 	}

@@ -82,7 +82,7 @@ func (Component) Probe(config.Config, string) (component.Probe, bool) {
 func spec(c config.Config) connect.Spec {
 	s := connect.Spec{
 		Cluster: c.Name, KafkaVersion: c.Kafka.Version, Bootstrap: bootstrap(c), Plugins: config.PluginSpecs(c.Connect.Plugins),
-		Release: machine.Release{Name: kafka.ReleaseName, Version: c.Kafka.Version, Root: config.SoftwareRoot + connect.Component},
+		Release: machine.Release{Name: kafka.ReleaseName, Version: c.Kafka.Version, Root: config.SoftwareRoot + connect.Component, Tools: kafka.Tools(c.Kafka.Version)},
 	}
 	carry.Copy(&s, c.Connect)
 	for _, m := range c.Machines {

@@ -76,6 +76,7 @@ func showState(s machine.State) Shown {
 	showReserve(s, nil, v.Files)
 	for _, r := range s.Releases {
 		v.Releases[r.Name] = releaseText(r.Version, r.Digest)
+		showTools(r, nil, v.Files)
 	}
 	for _, u := range s.Services {
 		v.Services[u.Unit] = u.Words()
@@ -123,6 +124,7 @@ func showObserved(s machine.State, o machine.Observed) Shown {
 	for _, r := range s.Releases {
 		if text := observedRelease(r, o); text != "" {
 			v.Releases[r.Name] = text
+			showTools(r, o.Releases[r.Dir()].StaleTools, v.Files)
 		}
 	}
 	for _, u := range s.Services {
@@ -144,6 +146,19 @@ func showReserve(s machine.State, observed []mount.Reserved, files map[string]Sh
 		}
 		for _, path := range r.Duplicates {
 			files[path] = ShownFile{Content: "a second reserve"}
+		}
+	}
+}
+
+// showTools renders the tools that differ from the release's archive or are stale. The digest represents the others.
+func showTools(r machine.Release, stale map[string]machine.StaleTool, files map[string]ShownFile) {
+	for _, t := range r.Tools {
+		switch is, differs := stale[t.Name]; {
+		case is.Edited || differs && t.Packed:
+			files[r.ToolFile(t).Path] = ShownFile{Content: "differs from weir's script"}
+		case !differs && !t.Packed:
+			f := r.ToolFile(t)
+			files[f.Path] = ShownFile{Content: f.Content, Mode: mode(f.Mode, f.Owner, f.Group)}
 		}
 	}
 }

@@ -27,7 +27,11 @@ type Software struct {
 
 // Release returns the release as part of a desired state.
 func (s *Software) Release() machine.Release {
-	return machine.Release{Name: s.Name, Version: s.Version, Digest: value(*s.Digest), Root: s.Root}
+	r := machine.Release{Name: s.Name, Version: s.Version, Digest: value(*s.Digest), Root: s.Root}
+	if s.Name == kafka.ReleaseName {
+		r.Tools = kafka.Tools(s.Version)
+	}
+	return r
 }
 
 // lock resolves the release's exact contents and stores their digest in s, for packs to verify later. If the
