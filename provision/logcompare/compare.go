@@ -37,6 +37,8 @@ type Result struct {
 	// Missing is the first record of the source that the copy does not have. If there is none, Extra is the first
 	// record of the copy that the source does not have at that position.
 	Missing, Extra *Record
+	// Restamped is true if the copy has the content of Missing, but with a timestamp that its broker assigned.
+	Restamped bool
 	// Marks cover the part of the logs that is equal, even after an error. Compacted logs have no marks.
 	Marks []Mark
 	// Resumed is true if the records between [Options.Marks] were skipped.
@@ -73,6 +75,11 @@ func Compare(ctx context.Context, source, copied Range, o Options) (Result, erro
 
 func (o Options) equal(a, b *Record) bool {
 	return a.Content == b.Content && (a.Time == b.Time || o.IgnoreTime)
+}
+
+// restamped reports whether an unequal record of the copy differs from the source's only in the timestamp that its broker assigned.
+func restamped(source, copied *Record) bool {
+	return copied.AppendTime && copied.Content == source.Content
 }
 
 // seek returns a cursor that skips only records of r that are older than wanted.
@@ -120,8 +127,9 @@ func (o Options) compareInOrder(ctx context.Context, source, copied Range, r Res
 		c.advance()
 	}
 	for ; s.peek() != nil; s.advance() {
-		wanted := s.peek()
+		wanted, similar := s.peek(), false
 		for c.peek() != nil && !o.equal(c.peek(), wanted) {
+			similar = similar || restamped(wanted, c.peek())
 			skip()
 		}
 		switch {
@@ -131,7 +139,7 @@ func (o Options) compareInOrder(ctx context.Context, source, copied Range, r Res
 		case wanted.Offset >= o.Required:
 			return r, nil
 		default:
-			r.Missing, r.Extra = new(*wanted), nil
+			r.Missing, r.Extra, r.Restamped = new(*wanted), nil, similar
 			return r, nil
 		}
 		r.Records, r.Bytes, leading = r.Records+1, r.Bytes+int64(wanted.Size), leading && o.equal(wanted, first)

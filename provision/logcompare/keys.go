@@ -149,7 +149,11 @@ func (p *keyPass) evaluate(v versions, mayHaveOlder bool) (missing, extra bool) 
 	case v.source.Offset < 0:
 		expired := mayHaveOlder && v.copied.Offset < p.firstMatch && (p.RetainedSince == 0 || v.copied.Time < p.RetainedSince)
 		return false, hasValue && !p.Shared && !expired
-	case p.matches(v), v.source.Offset >= p.Required, v.source.Time < p.Since, p.Shared && v.copied.Offset >= 0 && v.copied.Time > v.source.Time:
+	case p.matches(v), v.source.Offset >= p.Required, v.source.Time < p.Since:
+		return false, false
+	case restamped(&v.source, &v.copied):
+		return true, false
+	case p.Shared && v.copied.Offset >= 0 && v.copied.Time > v.source.Time:
 		return false, false
 	}
 	return hasValue || !v.source.Tombstone || p.NeedsTombstones, false
@@ -160,7 +164,7 @@ func (p *keyPass) report(mayHaveOlder bool, r *Result) {
 	for _, v := range p.keys {
 		switch missing, extra := p.evaluate(v, mayHaveOlder); {
 		case missing && (r.Missing == nil || v.source.Offset < r.Missing.Offset):
-			r.Missing, r.Extra = &v.source, nil
+			r.Missing, r.Extra, r.Restamped = &v.source, nil, restamped(&v.source, &v.copied)
 		case extra && r.Missing == nil && (r.Extra == nil || v.copied.Offset < r.Extra.Offset):
 			r.Extra = &v.copied
 		}

@@ -18,6 +18,8 @@ type Record struct {
 	// Size is the uncompressed size in bytes.
 	Size      int32
 	Tombstone bool
+	// AppendTime is true if a broker assigned the timestamp.
+	AppendTime bool
 }
 
 // Log is one partition. Its methods are called concurrently.

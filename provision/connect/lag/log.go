@@ -91,7 +91,7 @@ func (l *Log) summarize(offset int64, batch *sarama.RecordBatch, r *sarama.Recor
 	if batch.LogAppendTime {
 		at = batch.MaxTimestamp
 	}
-	s := logcompare.Record{Offset: offset, Time: at.UnixMilli(), Tombstone: r.Value == nil}
+	s := logcompare.Record{Offset: offset, Time: at.UnixMilli(), Tombstone: r.Value == nil, AppendTime: batch.LogAppendTime}
 	if batch.IsTransactional {
 		s.Producer = batch.ProducerID + 1 // ids start at 0
 	}

@@ -29,6 +29,8 @@ type Comparison struct {
 	progress Progress
 	// compared is indexed by [observation.resumeKey].
 	compared map[string]comparedPart
+	// loaded is the path that was passed to Load.
+	loaded string
 }
 
 // Progress counts the partitions of a comparison, and the uncompressed bytes that it has read from the source.

@@ -34,8 +34,8 @@ type Cutover struct {
 
 	initial    Status
 	comparison *Comparison
-	// inspected holds the source's ranges at the last inspection.
-	inspected map[lag.Partition]lag.Range
+	// inspected holds the source's ranges and committed offsets at the last inspection.
+	inspected side
 	// equal holds the state in which each partition was equal, and complete the positions that skip no record.
 	equal    map[lag.Partition]partitionState
 	complete map[position]bool
@@ -69,12 +69,12 @@ func (c *Cutover) Check(ctx context.Context, clusters Clusters) error {
 			o, err = c.Status.inspect(ctx, c.Mirror, clusters, c.inspected)
 			return err
 		}
-		if c.inspected == nil {
+		if c.inspected.ranges == nil {
 			err = inspect(ctx)
 		} else {
 			err = rollout.Wait(ctx, timeout.Scaled(ctx, reconnectTimeout), inspect, nil)
 		}
-		c.inspected = o.source.ranges
+		c.inspected = o.source
 		return o, err
 	})
 }
@@ -84,6 +84,9 @@ func (c *Cutover) Check(ctx context.Context, clusters Clusters) error {
 func (c *Cutover) check(ctx context.Context, inspect func() (observation, error)) error {
 	for round := 0; ; round++ {
 		o, err := inspect()
+		if c.comparison != nil {
+			err = errors.Join(err, c.comparison.invalidate(o))
+		}
 		if err != nil || !c.Status.CaughtUp {
 			return err
 		}
@@ -181,6 +184,10 @@ func (c *Cutover) comparePositions(ctx context.Context, o observation, positions
 func (o observation) describeSkipped(at position, skipped *logcompare.Record) (problems []string) {
 	for _, group := range o.unread[at] {
 		problem := fmt.Sprintf("offsets of %s in this cluster are ahead of the source in %s, so it would skip records; run %s", group, at.Topic, resetHint(group, at.Topic))
+		if _, inSource := o.source.groups[group][at.Partition]; !inSource {
+			problem = fmt.Sprintf("offsets of %s in this cluster are ahead of the source in %s, which it has not read there, so it would skip records; "+
+				"add it to groups.exclude if it belongs to this cluster, or run %s", group, at.Topic, resetHint(group, at.Topic))
+		}
 		if skipped.Tombstone && o.source.topics[at.Topic].settings.compacts() {
 			problem = fmt.Sprintf("group %s would skip the tombstone at offset %d of %s in the source; let the group catch up there", group, skipped.Offset, at.Partition)
 		}

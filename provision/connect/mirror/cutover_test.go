@@ -5,7 +5,6 @@ import (
 	"hash/maphash"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -71,7 +70,25 @@ func caughtUp(source, copied letterLog, config string) observation {
 	return o
 }
 
+// appendTimeLog has the timestamps that a broker assigned later.
+type appendTimeLog struct{ letterLog }
+
+func (l appendTimeLog) Read(ctx context.Context, from, until int64) ([]logcompare.Record, int64, error) {
+	records, next, err := l.letterLog.Read(ctx, from, until)
+	for i := range records {
+		records[i].Time, records[i].AppendTime = 1000, true
+	}
+	return records, next, err
+}
+
+func withAppendTime(source, copied letterLog, config string) observation {
+	o := caughtUp(source, copied, config)
+	o.target.open = func(lag.Partition, maphash.Seed) partitionLog { return appendTimeLog{copied} }
+	return o
+}
+
 func withGroup(o observation, source, target int64) observation {
+	o.source.groups = map[string]lag.Positions{"g": {t0: source}}
 	o.unread = map[position][]string{{t0, source, target}: {"g"}}
 	return o
 }
@@ -155,6 +172,33 @@ func TestCutover_RequiresTheSourcesRetention(t *testing.T) {
 	}
 }
 
+func TestCutover_RequiresTheSourcesTimestamps(t *testing.T) {
+	const appendTime = "message.timestamp.type=LogAppendTime"
+	wantVerdict(t, "an empty copy", "topic t has "+appendTime, silent(), caughtUp("", "", appendTime))
+	for _, config := range []string{"", appendTime, compact, compact + appendTime} {
+		for _, merge := range []bool{false, true} {
+			o := withAppendTime("abc", "abc", config)
+			o.Merge = merge
+			wantVerdict(t, config, appendTime, silent(), o)
+			got, err := silent().topics(t.Context(), o, o.source.ranges, time.Time{})
+			if err != nil || !strings.Contains(strings.Join(got[0].Differences, ";"), "offset 0 of t-0 in the source has another timestamp") {
+				t.Errorf("%q with merge=%t: got %+v, %v", config, merge, got, err)
+			}
+		}
+	}
+	wantVerdict(t, "a lost record", "offset 0 of t-0 in the source is missing", silent(), withAppendTime("abc", "bc", ""))
+}
+
+func TestHasOwnRecords_IgnoresOverwrittenTimestamps(t *testing.T) {
+	for _, config := range []string{"", compact} {
+		for copied, want := range map[letterLog]bool{"abc": false, "ab1c": true} {
+			if got, err := withAppendTime("abc", copied, config).hasOwnRecords(t.Context(), t0); err != nil || got != want {
+				t.Errorf("%s with %q: got %t, %v", copied, config, got, err)
+			}
+		}
+	}
+}
+
 func TestHasOwnRecords_InCompactedCopy(t *testing.T) {
 	for copied, want := range map[letterLog]bool{"acd": false, "abcd": false, "abc1d": true, "b": true} {
 		if got, err := caughtUp("a.c.d", copied, compact).hasOwnRecords(t.Context(), t0); err != nil || got != want {
@@ -191,46 +235,33 @@ func TestComparison_ResumesOnlyUnchangedTopics(t *testing.T) {
 	}
 }
 
+func TestCutover_HarmfulSettingInvalidatesResumeFile(t *testing.T) {
+	for name, change := range map[string]func(*observation){
+		"a compacted copy":    func(o *observation) { o.target.topics["t"] = topic{"T", 1, settingsOf(compact)} },
+		"a shorter retention": func(o *observation) { o.target.topics["t"] = topic{"T", 1, settingsOf("retention.ms=1")} },
+		"assigned timestamps": func(o *observation) {
+			o.target.topics["t"] = topic{"T", 1, settingsOf("message.timestamp.type=LogAppendTime")}
+		},
+		"unknown settings":   func(o *observation) { o.target.topics["t"] = topic{"T", 1, nil} },
+		"a compacted source": func(o *observation) { o.source.topics["t"] = topic{"S", 1, settingsOf(compact)} },
+		"no source":          func(o *observation) { o.target.topics["t"], o.source = topic{"T", 1, settingsOf(compact)}, side{} },
+	} {
+		path := filepath.Join(t.TempDir(), "compared.json")
+		load := func() *Comparison { c := silent(); wantError(t, name, c.Load(path), ""); return c }
+		first, harmed := load(), caughtUp("abcde", "abcde", "")
+		wantVerdict(t, name, "", first, harmed)
+		wantError(t, name, first.Save(path), "")
+		change(&harmed)
+		// The status compares nothing, and is killed before it saves the file.
+		wantError(t, name, NewCutover(harmed.Mirror, Status{}, load()).check(t.Context(), func() (observation, error) { return harmed, nil }), "")
+		wantVerdict(t, name, "offset 2 of t-0 in the source is missing", load(), caughtUp("abcde", "ab.de", ""))
+	}
+}
+
 func TestComparison_LoadRejectsOtherFiles(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "file")
 	for _, text := range []string{"config: {}", `{"partitions":{}}`, `{"format":"` + resumeFormat + `"}`} {
 		wantError(t, text, os.WriteFile(path, []byte(text), 0o600), "")
 		wantError(t, text, silent().Load(path), "is not a saved comparison")
-	}
-}
-
-func TestAddGroups_ListsConsumersWithoutCommits(t *testing.T) {
-	b := sarama.NewMockBroker(t, 1)
-	defer b.Close()
-	listed := &sarama.ListGroupsResponse{
-		Version:    4,
-		Groups:     map[string]string{"new": "consumer", "idle": "consumer", "workers": "connect"},
-		GroupsData: map[string]sarama.GroupData{"new": {GroupState: "Stable"}, "idle": {GroupState: "Empty"}, "workers": {GroupState: "Stable"}},
-	}
-	coordinators := sarama.NewMockFindCoordinatorResponse(t)
-	for name := range listed.Groups {
-		coordinators.SetCoordinator(sarama.CoordinatorGroup, name, b)
-	}
-	b.SetHandlerByMap(map[string]sarama.MockResponse{
-		"MetadataRequest":        sarama.NewMockMetadataResponse(t).SetBroker(b.Addr(), b.BrokerID()),
-		"ListGroupsRequest":      sarama.NewMockWrapper(listed),
-		"FindCoordinatorRequest": coordinators,
-		"OffsetFetchRequest":     sarama.NewMockOffsetFetchResponse(t),
-	})
-	config := sarama.NewConfig()
-	config.Version, config.ApiVersionsRequest = sarama.V2_8_0_0, false
-	client, err := sarama.NewClient([]string{b.Addr()}, config)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer client.Close()
-	o, s := healthy(), Status{}
-	o.Groups, o.source.client, o.target.client = []string{".*"}, client, client
-	if _, err := s.addGroups(o); err != nil || !slices.Equal(s.Groups, []Group{{Name: "new", Active: true}}) {
-		t.Errorf("got %+v, %v", s.Groups, err)
-	}
-	b.SetHandlerByMap(map[string]sarama.MockResponse{"MetadataRequest": sarama.NewMockMetadataResponse(t).SetBroker(b.Addr(), b.BrokerID()).SetLeader("__consumer_offsets", 0, -1)})
-	if _, err := s.addGroups(o); err == nil || !strings.Contains(err.Error(), "has no leader") {
-		t.Errorf("with an offline coordinator: got %v", err)
 	}
 }

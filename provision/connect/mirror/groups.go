@@ -27,44 +27,74 @@ func resetHint(group, topic string) string {
 	return fmt.Sprintf("`ops group reset %s --topic %s --to-earliest`", remote.Quote(group), topic)
 }
 
-// addGroups adds the selected groups that have members, or offsets in the mirrored topics. It returns the groups at
-// each translated offset after which the source has unread records.
-func (s *Status) addGroups(o observation) (map[position][]string, error) {
-	if len(o.Groups) == 0 {
-		return nil, nil
+// readGroups lists the selected groups as listGroups does, and stores the offsets of the consumer groups.
+func (s *side) readGroups(selected func(string) bool) (active map[string]bool, shareGroups []string, err error) {
+	if active, shareGroups, err = listGroups(s.client, selected); err != nil {
+		return nil, nil, err
 	}
-	active, shareGroups, err := listGroups(o.source.client, o.GroupFilter())
+	s.groups = map[string]lag.Positions{}
+	for name := range active {
+		if s.groups[name], err = committed(s.client, name, s.ranges); err != nil {
+			return nil, nil, err
+		}
+	}
+	return active, shareGroups, nil
+}
+
+// addGroups adds the selected groups that have members in the source, or offsets in the mirrored topics of either
+// cluster. before holds their earlier offsets in the source. It sets the groups' offsets and o.unread in o.
+func (s *Status) addGroups(o *observation, before map[string]lag.Positions) error {
+	if len(o.Groups) == 0 {
+		return nil
+	}
+	active, shareGroups, err := o.source.readGroups(o.GroupFilter())
 	if err != nil {
-		return nil, err
+		return fmt.Errorf("inspect the source: %w", err)
+	}
+	if _, _, err := o.target.readGroups(o.GroupFilter()); err != nil {
+		return err
 	}
 	s.blockOn(unmatched(o.Groups, slices.AppendSeq(slices.Clone(shareGroups), maps.Keys(active))), "no group that the mirror may describe in the source matches %s")
 	s.blockOn(shareGroups, "MirrorMaker cannot translate the state of the share groups %s; let them finish, and exclude them (docs/mirrors.md#groups)")
+	names := slices.AppendSeq(slices.Collect(maps.Keys(o.source.groups)), maps.Keys(o.target.groups))
+	slices.Sort(names)
 	var problems []string
-	unread := map[position][]string{}
-	for _, name := range slices.Sorted(maps.Keys(active)) {
-		there, sourceErr := committed(o.source.client, name, o.source.ranges)
-		here, targetErr := committed(o.target.client, name, o.target.ranges)
-		if err := errors.Join(sourceErr, targetErr); err != nil {
-			return nil, err
-		}
-		sourceLags, sourceErr := lags(o.source.client, o.source.ranges, there)
+	o.unread = map[position][]string{}
+	for _, name := range slices.Compact(names) {
+		there, here := o.source.groups[name], o.target.groups[name]
+		next := o.nextOffsets(there, here)
+		sourceLags, sourceErr := lags(o.source.client, o.source.ranges, next)
 		targetLags, targetErr := lags(o.target.client, o.target.ranges, here)
 		if err := errors.Join(sourceErr, targetErr); err != nil {
-			return nil, err
+			return err
 		}
-		untranslated, found := o.checkOffsets(name, there, here)
-		if problems = append(problems, found...); len(there) > 0 || active[name] {
-			s.Groups = append(s.Groups, Group{Name: name, Active: active[name], SourceLag: sum(sourceLags), TargetLag: sum(targetLags), Untranslated: untranslated})
+		untranslated, found := o.checkOffsets(name, next, here)
+		running := active[name] || !maps.Equal(before[name], there)
+		if problems = append(problems, found...); len(next) > 0 || running {
+			s.Groups = append(s.Groups, Group{Name: name, Active: running, SourceLag: sum(sourceLags), TargetLag: sum(targetLags), Untranslated: untranslated})
 		}
 		for p, n := range sourceLags {
 			if offset, translated := here[p]; translated && n > 0 {
-				at := position{p, there[p], offset}
-				unread[at] = append(unread[at], name)
+				at := position{p, next[p], offset}
+				o.unread[at] = append(o.unread[at], name)
 			}
 		}
 	}
 	s.blockEach(problems)
-	return unread, nil
+	return nil
+}
+
+// nextOffsets returns a group's offsets in the source, and adds the start of each mirrored partition in which only this
+// cluster has an offset. The group has read nothing there, so it must not skip anything here.
+func (o observation) nextOffsets(there, here lag.Positions) lag.Positions {
+	next := lag.Positions{}
+	for p := range here {
+		if r, mirrored := o.source.ranges[p]; mirrored && here[p] > o.target.ranges[p].Start {
+			next[p] = r.Start
+		}
+	}
+	maps.Copy(next, there)
+	return next
 }
 
 // unmatched returns the patterns that match no name. Brokers omit the topics and groups that a user may not describe.
@@ -150,7 +180,7 @@ func checkCoordinators(client sarama.Client) error {
 	}
 	for _, t := range response.Topics {
 		if t.Name == "__consumer_offsets" && slices.ContainsFunc(t.Partitions, func(p *sarama.PartitionMetadata) bool { return p.Leader < 0 }) {
-			return fmt.Errorf("cannot list all groups in the source, because a partition of %s has no leader", t.Name)
+			return fmt.Errorf("cannot list all groups, because a partition of %s has no leader", t.Name)
 		}
 	}
 	return nil

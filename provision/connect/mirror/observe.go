@@ -21,6 +21,8 @@ type side struct {
 	client sarama.Client
 	topics map[string]topic
 	ranges map[lag.Partition]lag.Range
+	// groups holds the committed offsets of the selected consumer groups. Only the status sets it.
+	groups map[string]lag.Positions
 	open   func(lag.Partition, maphash.Seed) partitionLog
 }
 

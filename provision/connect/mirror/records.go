@@ -21,11 +21,10 @@ type pair struct {
 
 func (o observation) pair(p lag.Partition) pair {
 	seed, source, target := maphash.MakeSeed(), o.source.ranges[p], o.target.ranges[p]
-	there, here := o.source.topics[p.Topic].settings, o.target.topics[p.Topic].settings
 	return pair{
 		logcompare.Range{Log: o.source.open(p, seed), Start: source.Start, End: source.End},
 		logcompare.Range{Log: o.target.open(p, seed), Start: target.Start, End: target.End},
-		logcompare.Options{Compacted: there.compacts(), Required: source.End, Shared: o.shared(p.Topic), IgnoreTime: here.assignsTime()},
+		logcompare.Options{Compacted: o.source.topics[p.Topic].settings.compacts(), Required: source.End, Shared: o.shared(p.Topic)},
 	}
 }
 
@@ -33,7 +32,7 @@ func (o observation) pair(p lag.Partition) pair {
 func (o observation) retainedPair(ctx context.Context, p lag.Partition) (pair, error) {
 	c, there, here := o.pair(p), o.source.topics[p.Topic].settings, o.target.topics[p.Topic].settings
 	expiry, maxBytes := o.now.UnixMilli()-there.retention("retention.ms"), there.retention("retention.bytes")
-	if maxBytes == unlimited && !c.IgnoreTime {
+	if maxBytes == unlimited {
 		c.RetainedSince = max(1, expiry+clockSkew.Milliseconds())
 	}
 	if c.copied.Start == 0 {
@@ -55,6 +54,9 @@ func (c pair) compare(ctx context.Context) (logcompare.Result, error) {
 // describe returns the difference in a result, or "".
 func (o observation) describe(p lag.Partition, r logcompare.Result) string {
 	switch {
+	case r.Restamped:
+		return fmt.Sprintf("the record at offset %d of %s in the source has another timestamp in the copy, which was written with message.timestamp.type=LogAppendTime; %s",
+			r.Missing.Offset, p, o.recopyHint(p.Topic))
 	case r.Missing != nil && r.Missing.Offset >= o.copied[p]:
 		return fmt.Sprintf("the record at offset %d of %s in the source has not been copied yet", r.Missing.Offset, p)
 	case r.Missing != nil:

@@ -108,14 +108,23 @@ func (r Repair) hasForeignRecords(ctx context.Context) (bool, error) {
 // other than ones that are older than the source's log, and keys that the mirror copied before they were deleted.
 func (o observation) hasOwnRecords(ctx context.Context, p lag.Partition) (bool, error) {
 	c := o.pair(p)
+	own, err := o.firstOwnRecord(ctx, p, c)
+	if err == nil && own != nil && own.AppendTime { // it may be a copy whose timestamp was overwritten
+		c.IgnoreTime = true
+		own, err = o.firstOwnRecord(ctx, p, c)
+	}
+	return own != nil, err
+}
+
+func (o observation) firstOwnRecord(ctx context.Context, p lag.Partition, c pair) (*logcompare.Record, error) {
 	oldest, err := c.source.First(ctx)
 	if err != nil {
-		return false, err
+		return nil, err
 	}
 	if truncated := o.copied[p] > o.source.ranges[p].High; c.Compacted && !truncated {
 		forward, err := c.compare(ctx)
 		if err != nil {
-			return false, err
+			return nil, err
 		}
 		c.copied.Log = withoutProducers{c.copied.Log, forward.Copiers}
 	}
@@ -124,7 +133,7 @@ func (o observation) hasOwnRecords(ctx context.Context, p lag.Partition) (bool, 
 		reverse.Since = oldest.Time + 1
 	}
 	result, err := logcompare.Compare(ctx, c.copied, c.source, reverse)
-	return result.Missing != nil, err
+	return result.Missing, err
 }
 
 // withoutProducers is a log that omits the records of some producers.

@@ -15,16 +15,17 @@ import (
 
 // identity holds the topics and the rules of a comparison. Its result says nothing about any others.
 type identity struct {
-	SourceID   string `json:"sourceId"`
-	TargetID   string `json:"targetId"`
-	Shared     bool   `json:"shared,omitempty"`
-	IgnoreTime bool   `json:"ignoreTime,omitempty"`
-	Compacted  bool   `json:"-"`
+	SourceID string `json:"sourceId"`
+	TargetID string `json:"targetId"`
+	Shared   bool   `json:"shared,omitempty"`
+	// IgnoreTime is set only in the files of older versions. Such a part is compared again.
+	IgnoreTime bool `json:"ignoreTime,omitempty"`
+	Compacted  bool `json:"-"`
 }
 
 func (o observation) identity(p lag.Partition) identity {
 	source, target := o.source.topics[p.Topic], o.target.topics[p.Topic]
-	return identity{source.id, target.id, o.shared(p.Topic), target.settings.assignsTime(), source.settings.compacts() || target.settings.compacts()}
+	return identity{SourceID: source.id, TargetID: target.id, Shared: o.shared(p.Topic), Compacted: source.settings.compacts() || target.settings.compacts()}
 }
 
 // comparedPart is the part of a partition that was equal.
@@ -55,6 +56,24 @@ func (c *Comparison) remember(o observation, p lag.Partition, marks []logcompare
 	}
 }
 
+// invalidate forgets the partitions that are compacted or have a harmful setting, because nothing shows that once the
+// setting is reverted. It saves the loaded file immediately, in case the command is killed. The source may be missing from o.
+func (c *Comparison) invalidate(o observation) error {
+	c.mu.Lock()
+	before := len(c.compared)
+	for p := range o.target.ranges {
+		if o.identity(p).Compacted || len(o.harmfulSettings(p.Topic)) > 0 {
+			delete(c.compared, o.resumeKey(p))
+		}
+	}
+	changed := len(c.compared) < before
+	c.mu.Unlock()
+	if !changed || c.loaded == "" {
+		return nil
+	}
+	return c.Save(c.loaded)
+}
+
 const resumeFormat = "weir mirror comparison 1"
 
 // resumeFile is the JSON document from which a later command continues a comparison.
@@ -65,6 +84,7 @@ type resumeFile struct {
 
 // Load reads a file that [Comparison.Save] wrote, unless it is missing or empty. Call it before comparing.
 func (c *Comparison) Load(path string) error {
+	c.loaded = path
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil

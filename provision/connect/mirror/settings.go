@@ -51,25 +51,36 @@ func (s settings) retention(key string) int64 {
 	return n
 }
 
-// retentionProblems describes the settings with which a copy deletes, now or later, what its source keeps.
-func (o observation) retentionProblems() (all []string) {
-	for name, source := range o.source.topics {
-		here := o.target.topics[name].settings
-		if o.copies[name].TargetID == "" || o.topicProblem(name) != "" {
+// settingProblems describes the harmful settings of the copies that are not blocked for another reason.
+func (o observation) settingProblems() (all []string) {
+	for name := range o.source.topics {
+		if o.copies[name].TargetID != "" && o.topicProblem(name) == "" {
+			all = append(all, o.harmfulSettings(name)...)
+		}
+	}
+	return all
+}
+
+// harmfulSettings describes the settings with which a copy deletes or changes, now or later, what its source keeps.
+func (o observation) harmfulSettings(name string) (all []string) {
+	here := o.target.topics[name].settings
+	if here == nil {
+		all = append(all, fmt.Sprintf("the settings of %s in this cluster are unknown", name))
+	}
+	if here.assignsTime() {
+		all = append(all, fmt.Sprintf("topic %s has message.timestamp.type=LogAppendTime in this cluster, so it overwrites the records' timestamps; "+
+			"change it in the topic's declaration, or run `ops topic alter %[1]s --config message.timestamp.type=CreateTime`", name))
+	}
+	source, known := o.source.topics[name]
+	for _, key := range []string{"retention.ms", "retention.bytes", "delete.retention.ms", "min.compaction.lag.ms"} {
+		needed := source.settings.retention(key)
+		if !known || here.retention(key) >= needed {
 			continue
-		} else if here == nil {
-			all = append(all, fmt.Sprintf("the settings of %s in this cluster are unknown", name))
+		} else if needed == unlimited && cleanupPolicy(key) == "delete" {
+			needed = -1
 		}
-		for _, key := range []string{"retention.ms", "retention.bytes", "delete.retention.ms", "min.compaction.lag.ms"} {
-			needed := source.settings.retention(key)
-			if here.retention(key) >= needed {
-				continue
-			} else if needed == unlimited && cleanupPolicy(key) == "delete" {
-				needed = -1
-			}
-			all = append(all, fmt.Sprintf("topic %s has %s=%s in this cluster, so it deletes records that the source keeps; "+
-				"raise it in the topic's declaration, or run `ops topic alter %[1]s --config %[2]s=%[4]d`", name, key, here.value(key), needed))
-		}
+		all = append(all, fmt.Sprintf("topic %s has %s=%s in this cluster, so it deletes records that the source keeps; "+
+			"raise it in the topic's declaration, or run `ops topic alter %[1]s --config %[2]s=%[4]d`", name, key, here.value(key), needed))
 	}
 	return all
 }

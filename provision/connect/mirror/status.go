@@ -46,7 +46,7 @@ type Topic struct {
 // Group describes a consumer group whose offsets are translated.
 type Group struct {
 	Name string `json:"name"`
-	// Active is true if the group has members in the source.
+	// Active is true if the group has members in the source, or moved its offsets there while the status was collected.
 	Active bool `json:"active"`
 	// SourceLag and TargetLag are the group's lag in the mirrored topics of each cluster. After a cutover, the group
 	// reads about their difference a second time.
@@ -56,8 +56,13 @@ type Group struct {
 	Untranslated int `json:"untranslatedPartitions"`
 }
 
-// quietPeriod is how long the source's topics must receive nothing before their producers count as stopped.
-const quietPeriod = 3 * time.Second
+const (
+	// quietPeriod is how long the source's topics must receive nothing before their producers count as stopped.
+	quietPeriod = 3 * time.Second
+	// commitPeriod replaces it if a group has unread records. It exceeds the default of auto.commit.interval.ms, because
+	// a consumer that assigns its own partitions is visible only by its commits.
+	commitPeriod = 6 * time.Second
+)
 
 // Clusters gives access to both ends of a mirror, and to the workers in between.
 type Clusters struct {
@@ -99,15 +104,38 @@ func (s *Status) block(format string, args ...any) {
 	s.Blockers = append(s.Blockers, fmt.Sprintf(format, args...))
 }
 
-// inspect runs the checks that compare no records. Producers count as active if the source has grown since before.
-// If before is nil, inspect watches the source for the quiet period.
-func (s *Status) inspect(ctx context.Context, m connector.Mirror, c Clusters, before map[lag.Partition]lag.Range) (o observation, _ error) {
+// watch returns the source's ranges and committed offsets, after waiting long enough for a running client to move them.
+func watch(ctx context.Context, m connector.Mirror, source sarama.Client) (before side, err error) {
+	before.client = source
+	if before.ranges, err = lag.Ranges(source, m.TopicFilter()); err != nil {
+		return before, err
+	}
+	if len(m.Groups) > 0 {
+		if _, _, err = before.readGroups(m.GroupFilter()); err != nil {
+			return before, fmt.Errorf("inspect the source: %w", err)
+		}
+	}
+	return before, timeout.Pause(ctx, before.watchPeriod())
+}
+
+func (s side) watchPeriod() time.Duration {
+	for _, offsets := range s.groups {
+		for p, offset := range offsets {
+			if offset < s.ranges[p].End {
+				return commitPeriod
+			}
+		}
+	}
+	return quietPeriod
+}
+
+// inspect runs the checks that compare no records. Clients count as active if they have moved the source's offsets
+// since before. If before is empty, inspect watches the source first.
+func (s *Status) inspect(ctx context.Context, m connector.Mirror, c Clusters, before side) (o observation, _ error) {
 	// The offsets come first: records that arrive later must count as lag, and the copies must be visible.
 	offsets, err := c.Workers.Offsets(ctx, m.TopicsConnector())
-	if err == nil && before == nil {
-		if before, err = lag.Ranges(c.Source, m.TopicFilter()); err == nil {
-			err = timeout.Pause(ctx, quietPeriod)
-		}
+	if err == nil && before.ranges == nil {
+		before, err = watch(ctx, m, c.Source)
 	}
 	if err != nil {
 		return o, err
@@ -120,9 +148,9 @@ func (s *Status) inspect(ctx context.Context, m connector.Mirror, c Clusters, be
 	if err != nil {
 		return o, err
 	}
-	s.addTopics(before, o.source.ranges, lags)
+	s.addTopics(before.ranges, o.source.ranges, lags)
 	s.checkTopics(o)
-	if o.unread, err = s.addGroups(o); err == nil {
+	if err = s.addGroups(&o, before.groups); err == nil {
 		s.decide()
 	}
 	return o, err

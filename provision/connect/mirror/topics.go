@@ -20,7 +20,7 @@ func (o observation) recopyHint(name string) string {
 func (s *Status) checkTopics(o observation) {
 	s.blockOn(unmatched(o.Topics, slices.Collect(maps.Keys(o.source.topics))), "no topic that the mirror may describe in the source matches %s")
 	s.blockEach(o.problems())
-	s.blockEach(o.retentionProblems())
+	s.blockEach(o.settingProblems())
 }
 
 // problems describes the topics that the mirror does not copy, or has not copied in full.

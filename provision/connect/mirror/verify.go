@@ -73,12 +73,16 @@ func Verify(ctx context.Context, m connector.Mirror, c Clusters, only Selection,
 			return v, fmt.Errorf("mirror %s selects no topic %q in its source", m.Name, name)
 		}
 	}
-	copied, err := awaitCopies(ctx, m, c, required)
+	o, err := observe(m, c)
+	if err = errors.Join(err, comparison.invalidate(o)); err != nil {
+		return v, err
+	}
+	copied, err := o.awaitCopies(ctx, c, required)
 	if err != nil {
 		return v, err
 	}
-	o, err := observe(m, c)
-	if err != nil {
+	o, err = observe(m, c)
+	if err = errors.Join(err, comparison.invalidate(o)); err != nil {
 		return v, err
 	}
 	if o.copied = copied; len(only.Topics) > 0 {
@@ -104,15 +108,11 @@ func (o observation) restrict(names []string) observation {
 }
 
 // awaitCopies gives the mirror time to copy the required ranges of the topics that are not blocked, and returns its offsets.
-func awaitCopies(ctx context.Context, m connector.Mirror, c Clusters, required map[lag.Partition]lag.Range) (copied lag.Positions, failure error) {
-	o, err := observe(m, c)
-	if err != nil {
-		return nil, err
-	}
+func (o observation) awaitCopies(ctx context.Context, c Clusters, required map[lag.Partition]lag.Range) (copied lag.Positions, failure error) {
 	required = maps.Clone(required)
 	maps.DeleteFunc(required, func(p lag.Partition, _ lag.Range) bool { return o.topicProblem(p.Topic) != "" })
 	_ = rollout.Wait(ctx, timeout.Scaled(ctx, catchUpTimeout), func(context.Context) error { // the comparison reports any remaining lag
-		offsets, err := c.Workers.Offsets(ctx, m.TopicsConnector())
+		offsets, err := c.Workers.Offsets(ctx, o.TopicsConnector())
 		var lags map[string]int64
 		if copied = lag.MirrorPositions(offsets); err == nil {
 			lags, err = lag.ByTopic(c.Source, required, copied)

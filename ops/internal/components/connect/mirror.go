@@ -28,7 +28,8 @@ func (a commands) mirrorStatusCommand() *cobra.Command {
 both clusters. The source is queried from a worker's machine, with the mirror's credentials.
 
 A mirror has caught up once the source's topics have received nothing for three seconds, each has a
-copy without a gap that keeps records at least as long, and the groups have no members in the source.
+copy without a gap that keeps timestamps and retains records at least as long, and the groups neither
+have members nor move their offsets in the source.
 The command then compares all records, as ops mirror verify does. It is safe to cut over if they are
 equal, and no group would skip a record in this cluster.
 
