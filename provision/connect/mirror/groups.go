@@ -89,7 +89,7 @@ func (s *Status) addGroups(o *observation, before map[string]lag.Positions) erro
 func (o observation) nextOffsets(there, here lag.Positions) lag.Positions {
 	next := lag.Positions{}
 	for p := range here {
-		if r, mirrored := o.source.ranges[p]; mirrored && here[p] > o.target.ranges[p].Start {
+		if r, mirrored := o.source.ranges[p]; mirrored && here[p] >= o.target.ranges[p].Start {
 			next[p] = r.Start
 		}
 	}

@@ -1,6 +1,7 @@
 package mirror
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -111,6 +112,14 @@ func TestCutover_ChecksGroupsInBothClusters(t *testing.T) {
 				t.Errorf("got safe=%t because of %q, %v; want %q", s.Safe, s.Blockers, err, c.want)
 			}
 		})
+	}
+}
+
+func TestNextOffsets_CountsPartitionsThatOnlyTheTargetHas(t *testing.T) {
+	for offset, want := range map[int64]lag.Positions{4: {}, 5: {t0: 10}, 15: {t0: 10}} {
+		if got := healthy().nextOffsets(nil, lag.Positions{t0: offset, {Topic: "local"}: 7}); !maps.Equal(got, want) {
+			t.Errorf("offset %d in a copy that starts at 5: got %v, want %v", offset, got, want)
+		}
 	}
 }
 
