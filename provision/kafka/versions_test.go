@@ -52,7 +52,10 @@ func TestAllSeries_HaveLocksAndTables(t *testing.T) {
 
 // A changed digest restarts every broker that runs the release. The tools in bin are not part of it.
 func TestRelease_KeepsItsDigest(t *testing.T) {
-	for version, want := range map[string]string{"0.8.2.1": "7bef8c70871f", "3.9.2": "59bdddfee0e2", "4.3.2": "300be73f284c", "4.4.0": "a2de5e31822a"} {
+	for version, want := range map[string]string{
+		"0.8.2.1": "7bef8c70871f", "3.9.2": "59bdddfee0e2", "4.0.2": "718fbeef3484", "4.1.2": "1e2cc9ecc2ba",
+		"4.2.2": "5347c10ce06f", "4.3.2": "300be73f284c", "4.4.0": "a2de5e31822a",
+	} {
 		l, err := kafka.Release(version)
 		if err != nil {
 			t.Fatal(err)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/IBM/sarama"
 
+	"weir/provision/kafka"
 	"weir/provision/timeout"
 	"weir/testenv/internal/vm"
 )
@@ -303,7 +304,11 @@ func (c *vmCluster) testPowerCut(t *testing.T) {
 	c.boot(t, c.guest.Boot)
 	stop()
 	// weir would repair a damaged release, but the broker starts before that.
-	c.on(t, mountDataDisk+"; cd "+release+"/; sha256sum --check --strict --quiet SHA256SUMS >&2")
+	sums := "cat SHA256SUMS"
+	if target == kafka.WrongConfigCommand { // weir replaces that script, and the next update checks it
+		sums = "grep -v bin/kafka-configs.sh SHA256SUMS"
+	}
+	c.on(t, mountDataDisk+"; cd "+release+"/; "+sums+" | sha256sum --check --strict --quiet >&2")
 	wantNone(t, c.run(t, 0, "up", "--yes", "--no-verify"), "manually")
 	c.wantRecords(t)
 	c.wantKernelSettings(t)
