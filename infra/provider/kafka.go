@@ -338,9 +338,8 @@ func (e *Env) guardBrokers(ctx context.Context, k *KafkaArgs, previous []*KafkaA
 	change := k.change(ctx, e)
 	change.Previous, change.Departures = kafkaDeclarations(previous), departures
 	change.Planned = &e.plannedRetention
-	if !e.Repair.keepsTopics() {
-		change.TopicMinISR = k.TopicMinInsyncReplicas
-	}
+	change.TopicMinISR = maps.Clone(k.TopicMinInsyncReplicas)
+	maps.DeleteFunc(change.TopicMinISR, func(name string, _ int) bool { return e.Repair.keepsTopic(name) })
 	change.RequireConfirmation = slices.ContainsFunc(append([]*KafkaArgs{k}, previous...), func(a *KafkaArgs) bool { return value(a.RequireConfirmation) })
 	g, err := change.Guard(ctx)
 	if g.Startup != nil {

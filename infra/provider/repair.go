@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	p "github.com/pulumi/pulumi-go-provider"
@@ -20,16 +21,19 @@ import (
 // Repair restricts an update whose program declares the last applied configuration. Such an update advances no paused
 // procedure, and fails if a file or secret that the configuration refers to has changed.
 type Repair struct {
-	// RevertTopics also reverts manual changes to existing topics.
+	// RevertTopics also reverts manual changes to existing topics, except to those in KeepTopics.
 	RevertTopics bool
+	KeepTopics   []string
 	// CertificatesOnly updates only the resources that have a certificate to renew or to load, and no other drift.
 	CertificatesOnly bool
 	// OnBlocked is called, concurrently, if CertificatesOnly skips a resource because of its other drift.
 	OnBlocked func(reason string)
 }
 
-// keepsTopics reports whether existing topics stay as they are. r can be nil.
-func (r *Repair) keepsTopics() bool { return r != nil && !r.RevertTopics }
+// keepsTopic reports whether a topic stays as it is, if it exists. r can be nil.
+func (r *Repair) keepsTopic(name string) bool {
+	return r != nil && (!r.RevertTopics || slices.Contains(r.KeepTopics, name))
+}
 
 // withRepair applies the restrictions of env.Repair, if that is set.
 func withRepair(provider p.Provider, env *Env) p.Provider {
@@ -73,7 +77,7 @@ func changedInput(was, now property.Map, ownDir string) string {
 func (r *Repair) skips(req p.DiffRequest) bool {
 	kind := req.Urn.Type().Name()
 	if !r.CertificatesOnly { // a topic that could not be described may be missing
-		return kind == "Topic" && r.keepsTopics() && req.State.Get("unreachable").IsNull()
+		return kind == "Topic" && r.keepsTopic(textAt(req.Inputs, "name")) && req.State.Get("unreachable").IsNull()
 	}
 	due, other := classifyDrift(req.State)
 	if !due && !differs(req.State, req.Inputs, certificatesKey) && !differs(req.State, req.Inputs, "login", "certificate") && !differs(req.State, req.Inputs, "login", "identity") {
@@ -148,7 +152,7 @@ func differs(was, now property.Map, path ...string) bool {
 // keptByRepair reports whether a repair must not change a topic, because it exists. The refresh does not know that if the
 // brokers were down, or if the topic was created again after an earlier refresh.
 func (t Topic) keptByRepair(ctx context.Context, a TopicArgs) (bool, error) {
-	if !t.env.Repair.keepsTopics() {
+	if !t.env.Repair.keepsTopic(a.Name) {
 		return false, nil
 	}
 	_, err := t.describe(ctx, a)

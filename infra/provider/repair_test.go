@@ -56,6 +56,8 @@ func TestRepair_SkipsResources(t *testing.T) {
 		{Repair{}, "Topic", `{}`, true, false},
 		{Repair{}, "Topic", `{"unreachable": "no broker"}`, false, false},
 		{Repair{RevertTopics: true}, "Topic", `{}`, false, false},
+		{Repair{RevertTopics: true, KeepTopics: []string{"other"}}, "Topic", `{"name": "t"}`, false, false},
+		{Repair{RevertTopics: true, KeepTopics: []string{"t"}}, "Topic", `{"name": "t"}`, true, false},
 		{Repair{}, "Kafka", `{}`, false, false},
 		{certificates, "Topic", `{"unreachable": "no broker"}`, true, false},
 		{certificates, "Job", `{"drift": {"a": [` + stopped + `]}}`, true, false},

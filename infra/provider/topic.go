@@ -19,6 +19,7 @@ import (
 	"weir/provision/kafka/admins"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/expiry"
+	"weir/provision/kafka/internaltopic"
 	"weir/provision/kafka/procedure"
 	"weir/provision/kafka/registry"
 	"weir/provision/kafka/topics"
@@ -286,6 +287,8 @@ func (t Topic) previewCreation(ctx context.Context, want TopicArgs) error {
 	var plan runlog.Plan
 	if !errors.Is(err, kafka.ErrNoTopic) {
 		plan.Note = "if the topic already exists, it will be adopted"
+	} else if err := t.declared(ctx, want).CheckCreate(); err != nil {
+		return err
 	}
 	planCluster(ctx, plan, nil, t.declared(ctx, want).CreateStep())
 	return ctx.Err()
@@ -313,7 +316,7 @@ func (t Topic) describe(ctx context.Context, a TopicArgs) (kafka.Topic, error) {
 // Update would reject the change.
 func (t Topic) previewChange(ctx context.Context, want TopicArgs, declared topics.Topic, current TopicArgs) error {
 	t.redact(ctx, want)
-	if t.env.Repair.keepsTopics() {
+	if t.env.Repair.keepsTopic(want.Name) {
 		planCluster(ctx, runlog.Plan{}, current.Unreachable)
 		return nil
 	}
@@ -359,6 +362,8 @@ func (t Topic) retentionReason(a TopicArgs) string {
 	switch {
 	case !value(a.DeleteData):
 		return "deleteData was not set"
+	case internaltopic.Is(a.Name):
+		return "it is an internal topic"
 	case t.env.KeepData && slices.ContainsFunc(a.Brokers, notContainer):
 		return lifecycle.Unconfirmed
 	}

@@ -162,6 +162,44 @@ func TestTopicDelete_RequiresDeleteDataAndConfirmation(t *testing.T) {
 	}
 }
 
+func TestTopic_ProtectsInternalTopics(t *testing.T) {
+	compact := object{"cleanup.policy": text("compact")}
+	for name, c := range map[string]struct {
+		policy, refusal string // policy is empty if the topic does not exist
+		partitions      float64
+		config          object
+	}{
+		"created":                  {partitions: 1, config: compact},
+		"created with expiry":      {partitions: 1, refusal: "needs cleanup.policy: compact"},
+		"more partitions":          {policy: "compact", partitions: 2, config: compact, refusal: "cannot add partitions"},
+		"policy omitted":           {policy: "compact", partitions: 1, refusal: "cannot apply cleanup.policy=delete"},
+		"damaged before, repaired": {policy: "delete", partitions: 1, config: compact},
+		"damaged before, kept":     {policy: "delete", partitions: 1, config: object{"cleanup.policy": text("delete")}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := kafkatest.StartTopicBroker(t)
+			if c.policy != "" {
+				b.Put("connect-offsets", kafkatest.Log{Config: map[string]string{"cleanup.policy": c.policy}})
+			}
+			env := &Env{Fleet: &fleet.Fleet{Pool: remote.NewPool()}, Options: Options{ExpireRecords: expiry.ConsentToAll(true)}}
+			defer env.Close()
+			s, inputs := serveEnv(t.Context(), t, env), property.NewMap(object{
+				"name": text("connect-offsets"), "partitions": property.New(c.partitions), "replicationFactor": property.New(1.0), "config": property.New(c.config),
+				"brokers": list(property.New(object{"machine": text("m1"), "address": text(b.Address), "connection": connectionAt("127.0.0.1")})),
+			})
+			for _, preview := range []bool{true, false} {
+				_, err := s.Create(p.CreateRequest{Urn: urn("Topic"), Properties: inputs, DryRun: preview})
+				if (err != nil) != (c.refusal != "") || err != nil && !strings.Contains(err.Error(), c.refusal) {
+					t.Errorf("preview %t: got %v, want the refusal %q", preview, err, c.refusal)
+				}
+			}
+		})
+	}
+	if (Topic{&Env{}}).retentionReason(TopicArgs{Name: "connect-offsets", DeleteData: new(true)}) == "" {
+		t.Error("deleteData deletes an internal topic")
+	}
+}
+
 // The state is stale, as in an update without a refresh, or after a change that followed the plan.
 func TestTopic_ChecksExpiryInTheCluster(t *testing.T) {
 	b := kafkatest.StartTopicBroker(t)

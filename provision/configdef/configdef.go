@@ -1,6 +1,6 @@
 // Package configdef describes broker, topic and ZooKeeper settings as the servers interpret them: their names
 // and types, and which values are equivalent or invalid. It also holds the feature levels that each Kafka
-// release supports.
+// release supports, and classifies every broker and topic setting by its risk.
 //
 // There is one embedded table for each series, such as 4.4.tsv, which provision/kafka/generate writes from the
 // classes of the newest built-in release. The other patch releases share it. Their feature levels are the same, but a
@@ -146,11 +146,18 @@ func (r Release) Defaults(scope Scope) map[string]string {
 
 // find returns a setting's definition. A per-listener setting uses the definition of its unprefixed form.
 func (r Release) find(scope Scope, name string) (d definition, known bool) {
-	if _, ofListener, ok := strings.Cut(strings.TrimPrefix(name, "listener.name."), "."); ok && scope == Broker && strings.HasPrefix(name, "listener.name.") {
-		name = mechanismPrefix.ReplaceAllString(ofListener, "")
+	if scope == Broker {
+		name = withoutListener(name)
 	}
 	d, known = r.settings[scope][name]
 	return d, known
+}
+
+func withoutListener(name string) string {
+	if _, ofListener, ok := strings.Cut(strings.TrimPrefix(name, "listener.name."), "."); ok && strings.HasPrefix(name, "listener.name.") {
+		return mechanismPrefix.ReplaceAllString(ofListener, "")
+	}
+	return name
 }
 
 // mechanismPrefix matches the SASL mechanism prefix of a per-listener setting.

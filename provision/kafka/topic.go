@@ -11,6 +11,7 @@ import (
 
 	"weir/provision/broker"
 	"weir/provision/configdef"
+	"weir/provision/kafka/internaltopic"
 	"weir/provision/machine"
 	"weir/provision/phrase"
 	"weir/provision/problem"
@@ -57,7 +58,9 @@ func (c TopicChange) Empty() bool {
 func Compare(want, actual Topic) TopicChange {
 	var c TopicChange
 	actual.Config = AsWritten(want.Config, actual.Config)
-	switch {
+	switch growth := internaltopic.CheckGrowth(want.Name, actual.Partitions, want.Partitions); {
+	case growth != nil:
+		c.Refused = append(c.Refused, growth.Error())
 	case want.Partitions > actual.Partitions:
 		c.Partitions = want.Partitions
 	case want.Partitions < actual.Partitions:
@@ -179,7 +182,7 @@ func ValidateTopic(t Topic, brokers int, version string) problem.List {
 	switch {
 	case !topicPattern.MatchString(t.Name) || t.Name == "." || t.Name == "..":
 		p.Add("name", "invalid topic name %q: must be 1 to 249 letters, digits, '.', '_' or '-', and cannot be \".\" or \"..\"", t.Name)
-	case strings.HasPrefix(t.Name, "__"):
+	case internaltopic.Reserved(t.Name):
 		p.Add("name", "invalid topic name %s: the prefix __ is reserved for internal topics", t.Name)
 	}
 	if t.Partitions < 1 {

@@ -9,7 +9,7 @@ import (
 
 	"weir/infra/internal/config"
 	"weir/provision/configdef"
-	"weir/provision/kafka/expiry"
+	"weir/provision/kafka/internaltopic"
 	"weir/provision/properties"
 )
 
@@ -58,6 +58,8 @@ func (w *walker) scalar(at position, was, now reflect.Value) {
 	case "Topic.partitions":
 		if d.Note = "new records of a key can go to another partition, and the count cannot be lowered again"; reduced(was, now) {
 			d.Effect, d.Note = config.Refused, w.rows[at.row].Note
+		} else if err := internaltopic.CheckGrowth(at.entry, int32(was.Int()), int32(now.Int())); err != nil {
+			d.Effect, d.Note = config.Refused, err.Error()
 		}
 	case "Kafka.brokers", "Kafka.controllers", "ZooKeeper.members":
 		d.Effect, d.Restarts, d.Data, d.Note = config.Refused, false, false, "a node's id cannot change; declare the ids explicitly"
@@ -101,7 +103,7 @@ const safeReplicas = 3
 // its records. An update refuses an expiry that results from omitted settings.
 func (w *walker) endangersExisting(t config.Topic) bool {
 	for name := range t.Config {
-		if configdef.AffectsData(name) && !(w.guardsExpiry && expiry.Covers(name)) {
+		if _, deletes := configdef.DeletionOf(name); configdef.AffectsData(name) && !(w.guardsExpiry && deletes) {
 			return true
 		}
 	}
@@ -176,7 +178,7 @@ func (w *walker) settings(at position, was, now config.Settings) {
 		if component, _, _ := strings.Cut(at.path, "."); d.Effect == config.Rolls && w.machines.keepsRunning(component) {
 			d.Effect, d.Restarts, d.Note = config.Live, false, "needs no restart"
 		}
-		if configdef.AffectsData(name) && !configdef.KeepsMore(name, from, to) {
+		if configdef.AffectsData(name) && !configdef.KeepsMore(name, from, to, at.row == "Kafka.config") {
 			if d.Data = true; !had || !has {
 				d.Note = strings.TrimSuffix("while it is unset, a default applies that may keep more or less data; "+d.Note, "; ")
 			}

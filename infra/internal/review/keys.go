@@ -46,6 +46,8 @@ type walker struct {
 type position struct {
 	// path is the value's path, and row is its key in the table of changes.
 	path, row string
+	// entry is the name of the innermost list entry that holds the value.
+	entry string
 	// access is true if the key or one above it has the risk config.Access.
 	access bool
 }
@@ -116,7 +118,7 @@ func (w *walker) list(at position, was, now reflect.Value) {
 	}
 	for _, name := range unionOfKeys(old, current) {
 		entry := at
-		entry.path += "[" + name + "]"
+		entry.path, entry.entry = at.path+"["+name+"]", name
 		w.entry(entry, old[name], current[name])
 	}
 }

@@ -18,11 +18,11 @@ import (
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/inspect/verify"
-	"weir/ops/internal/topics/topic"
 	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/internaltopic"
 	"weir/provision/machine"
 	"weir/provision/remote"
 )
@@ -248,7 +248,7 @@ func readLiveState(ctx context.Context, admin *cluster.Admin, withUsers bool) (l
 	}
 	var names []string
 	for _, partition := range live.view.Partitions {
-		if !topic.Internal(partition.Topic) && partition.Topic != verify.ProbeTopic {
+		if !internaltopic.Reserved(partition.Topic) && partition.Topic != verify.ProbeTopic {
 			names = append(names, partition.Topic)
 		}
 	}

@@ -1,6 +1,7 @@
 package topics
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 	"weir/ops/internal/topics/topic"
 	"weir/provision/kafka"
 	"weir/provision/kafka/expiry"
+	"weir/provision/kafka/internaltopic"
 )
 
 func (a commands) alterTopicCommand() *cobra.Command {
@@ -86,6 +88,9 @@ func (a commands) alterTopic(ctx context.Context, s *connection.Session, k *app.
 		return exit.Usage(fmt.Errorf("topic %s has %d partitions, and Kafka does not support reducing the partition count", name, current.Partitions))
 	}
 	change := kafka.Compare(want, current)
+	if err := cmp.Or(internaltopic.CheckGrowth(name, current.Partitions, want.Partitions), internaltopic.CheckSettings(name, nil, change.Set)); err != nil {
+		return exit.Usage(err)
+	}
 	if change.Empty() {
 		_, err := fmt.Fprintf(a.Console.Out, "topic %s is already up to date; no changes were made\n", name)
 		return err

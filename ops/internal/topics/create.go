@@ -17,6 +17,7 @@ import (
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/internaltopic"
 	"weir/provision/phrase"
 )
 
@@ -54,6 +55,9 @@ value is set, so that the topic accepts writes while one broker is down. To over
 			}
 			if problems := kafka.ValidateTopic(want, brokers, version); len(problems) > 0 {
 				return exit.Usage(problems.Err())
+			}
+			if err := internaltopic.CheckCreate(want.Name, want.Partitions, want.Config); err != nil {
+				return exit.Usage(err)
 			}
 			return a.createTopic(ctx, s, k, writable(want, s.Cluster))
 		})

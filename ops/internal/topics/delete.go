@@ -13,7 +13,9 @@ import (
 	"weir/ops/internal/exit"
 	"weir/ops/internal/topics/topic"
 	"weir/ops/internal/ui/table"
+	"weir/provision/hint"
 	"weir/provision/inventory"
+	"weir/provision/kafka/internaltopic"
 	"weir/provision/phrase"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
@@ -27,9 +29,13 @@ func (a commands) deleteTopicCommand() *cobra.Command {
 	}
 	k := app.ConsentFlags(c)
 	k.DeclaredFlag(c)
+	unused := c.Flags().Bool("allow-internal", false, "allow deleting an internal topic of a Connect cluster or mirror that was removed")
 	c.RunE = func(c *cobra.Command, args []string) error {
-		if topic.Internal(args[0]) {
-			return exit.Usage(fmt.Errorf("cannot delete internal topic %s", args[0]))
+		if name := args[0]; internaltopic.Reserved(name) {
+			return exit.Usage(fmt.Errorf("cannot delete internal topic %s", name))
+		} else if internaltopic.Is(name) && !*unused {
+			return exit.Usage(hint.Wrap(fmt.Errorf("cannot delete internal topic %s", name),
+				"keep it, or add --allow-internal if its Connect cluster or mirror was removed permanently (%s)", internaltopic.Manual))
 		}
 		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *connection.Session) error {
 			return a.deleteTopic(ctx, s, k, args[0])

@@ -8,6 +8,7 @@ import (
 
 	"weir/ops/internal/app"
 	"weir/ops/internal/connection"
+	"weir/ops/internal/exit"
 	"weir/ops/internal/topics/config"
 	"weir/ops/internal/ui/table"
 	"weir/provision/hint"
@@ -20,6 +21,9 @@ import (
 func (a commands) changeSettings(ctx context.Context, k *app.Consent, what string, predict func() ([]expiry.Expiry, error), do func() error) error {
 	check := func(show bool) error {
 		all, err := predict()
+		if refusal := expiry.Refusal(all); refusal != nil {
+			return exit.Usage(refusal)
+		}
 		refused := !k.DryRun && len(expiry.ConsentToAll(k.DeleteData).Missing(all)) > 0
 		if show || refused {
 			for _, e := range all {
@@ -28,7 +32,7 @@ func (a commands) changeSettings(ctx context.Context, k *app.Consent, what strin
 		}
 		if refused {
 			return hint.Wrap(errors.New("no changes were made: the change expires records, and requireConfirmation is set"),
-				"choose limits that keep the records, or add --yes-delete-data to let them expire")
+				"choose settings that keep the records, or add --yes-delete-data to let them expire")
 		}
 		return err
 	}

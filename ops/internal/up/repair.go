@@ -85,12 +85,12 @@ func (a commands) repair(ctx context.Context, f repairFlags) error {
 	r.stack.Options.Repair = &drive.Repair{CertificatesOnly: f.certificates, OnBlocked: func(reason string) { r.blocked.Store(reason, nil) }}
 	if f.DryRun {
 		r.stack.ReadOnly, r.stack.Options.Repair.RevertTopics = true, f.revertTopics
-		return runSteps(ctx, r.review, r.refuseUnfinished, r.planChanges, r.checkMachines, r.refuseEdits, r.showPlan, r.warnOfReverts, r.offerTopicRevert, r.checkRenewed)
+		return runSteps(ctx, r.review, r.refuseUnfinished, r.skipExpiringReverts, r.planChanges, r.checkMachines, r.refuseEdits, r.showPlan, r.warnOfReverts, r.offerTopicRevert, r.checkRenewed)
 	}
 	r.stack.FollowUp, r.progress.FollowUp = drive.ThisUp, drive.ThisUp
 	return a.LogEngineRun(ctx, r.stack.Stack, func(logged *drive.Stack) error {
 		r.stack = r.stack.Using(logged)
-		err := runSteps(ctx, r.review, r.refuseUnfinished, r.restore, r.offerTopicRevert, r.warnDeferred, r.checkRenewed, r.cleanUp, r.verify, r.checkComplete, r.checkTopicsCompared)
+		err := runSteps(ctx, r.review, r.refuseUnfinished, r.restore, r.offerTopicRevert, r.warnDeferred, r.checkRenewed, r.cleanUp, r.checkReverted, r.verify, r.checkComplete, r.checkTopicsCompared)
 		if errors.Is(err, drive.ErrOutdated) {
 			return hint.Wrap(err, "run the command again")
 		}

@@ -8,7 +8,11 @@ import (
 	"weir/ops/internal/app"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/ui/table"
+	"weir/provision/hint"
 	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/topics"
+	"weir/provision/phrase"
 	"weir/provision/timeout"
 )
 
@@ -39,6 +43,9 @@ func (r *repairRun) offerTopicRevert(ctx context.Context) error {
 		return nil
 	}
 	r.stack.Options.Repair.RevertTopics = true
+	if err := r.skipExpiringReverts(ctx); err != nil {
+		return err
+	}
 	if r.applied, err = r.stack.Applied(ctx); err != nil { // the repair has recorded it again, with this host's SSH login
 		return err
 	}
@@ -53,36 +60,75 @@ func (r *repairRun) checkTopicsCompared(context.Context) error {
 	return app.CheckError{Code: exit.Unhealthy, Found: []string{r.unchecked.Error()}}
 }
 
+// skipExpiringReverts excludes the topics whose revert would delete data, so that the others can be reverted.
+func (r *repairRun) skipExpiringReverts(ctx context.Context) error {
+	repair := r.stack.Options.Repair
+	if !repair.RevertTopics {
+		return nil
+	}
+	err := r.eachTopic(ctx, func(ctx context.Context, admin *cluster.Admin, applied, current kafka.Topic) error {
+		all, err := topics.Topic{Topic: applied, Applied: &applied}.CheckExpiry(ctx, admin, current, nil)
+		if err == nil || len(all) == 0 {
+			return err
+		}
+		repair.KeepTopics = append(repair.KeepTopics, applied.Name)
+		r.Console.Warn(table.Clean("the repair does not revert topic " + applied.Name + ": the revert " + all[0].String()))
+		return nil
+	})
+	if err != nil && r.flags.DryRun { // the brokers may be down until the repair
+		r.Console.Warn("cannot check whether reverting the topics would expire records: " + err.Error())
+		return ctx.Err()
+	}
+	return err
+}
+
+// checkReverted fails if a revert was skipped.
+func (r *repairRun) checkReverted(context.Context) error {
+	kept := r.stack.Options.Repair.KeepTopics
+	if len(kept) == 0 {
+		return nil
+	}
+	return hint.Wrap(fmt.Errorf("the manual changes to %s were kept, because reverting them would expire records", phrase.List(kept)),
+		"declare them in the stack file, or let the records expire with `ops up --yes-delete-data` (docs/data.md#changes-that-expire-records)")
+}
+
 // topicDrift describes how the declared topics differ from their applied settings.
 func (r *repairRun) topicDrift(ctx context.Context) (changes []string, err error) {
+	err = r.eachTopic(ctx, func(_ context.Context, _ *cluster.Admin, applied, current kafka.Topic) error {
+		for _, d := range kafka.Drift(applied, current) {
+			changes = append(changes, table.Clean(fmt.Sprintf("%s: %s (applied: %s)", applied.Name, d.Found, d.Expected)))
+		}
+		return nil
+	})
+	return changes, err
+}
+
+// eachTopic calls visit with the applied and the current state of each declared topic.
+func (r *repairRun) eachTopic(ctx context.Context, visit func(ctx context.Context, admin *cluster.Admin, applied, current kafka.Topic) error) error {
 	declared := r.stack.Config.Inventory(r.stack.Project.Root).Topics
 	if len(declared) == 0 {
-		return nil, nil
+		return nil
 	}
 	var names []string
 	for _, t := range declared {
 		names = append(names, t.Name)
 	}
-	ctx, cancel := timeout.Limit(ctx, app.ReadTimeout)
+	limited, cancel := timeout.Limit(ctx, app.ReadTimeout)
 	defer cancel()
-	session, err := r.UnverifiedSession(ctx)
+	session, err := r.UnverifiedSession(limited)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer session.Close()
-	admin, err := session.Admin(ctx)
+	admin, err := session.Admin(limited)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer admin.Close()
-	current, err := admin.Topics(ctx, names...)
-	if err != nil {
-		return nil, err
+	current, err := admin.Topics(limited, names...)
+	for i := 0; err == nil && i < len(declared); i++ {
+		t := declared[i]
+		err = visit(ctx, admin, kafka.Topic{Name: t.Name, Partitions: t.Partitions, ReplicationFactor: t.ReplicationFactor, Config: t.Config}, current[i])
 	}
-	for i, t := range declared {
-		for _, d := range kafka.Drift(kafka.Topic{Name: t.Name, Partitions: t.Partitions, ReplicationFactor: t.ReplicationFactor, Config: t.Config}, current[i]) {
-			changes = append(changes, table.Clean(fmt.Sprintf("%s: %s (applied: %s)", t.Name, d.Found, d.Expected)))
-		}
-	}
-	return changes, nil
+	return err
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"weir/provision/configdef"
 	"weir/provision/kafka"
 	"weir/provision/kafka/admins"
 	"weir/provision/kafka/cluster"
@@ -27,7 +28,7 @@ type BrokerChange struct {
 	Planned *Planned
 }
 
-// Predict returns an expiry for each topic that has records and inherits a lowered limit. A broker that does not respond
+// Predict returns an expiry for each topic that has records that the change makes deletable. A broker that does not respond
 // is assumed to have its applied settings, so that a stopped cluster can be started; see [BrokerChange.PredictOn].
 func (c BrokerChange) Predict(ctx context.Context, admin *cluster.Admin) []Expiry {
 	limited, cancel := admins.LimitDescribe(ctx)
@@ -119,11 +120,11 @@ func (c BrokerChange) measure(ctx context.Context, admin *cluster.Admin, v clust
 
 // unknown returns the expiry of a cluster whose topics cannot be listed.
 func (c BrokerChange) unknown(changes map[int32]transition) []Expiry {
-	a, unwritten := affected{changes: map[string]Setting{}}, false
+	a, unwritten := affected{name: AllTopics, changes: map[string]Setting{}}, false
 	for _, id := range slices.Sorted(maps.Keys(changes)) {
 		t := changes[id]
 		a.record(t)
-		unwritten = unwritten || transition{from: t.asWritten(), to: t.to}.mayCut()
+		unwritten = unwritten || t.unwritten().mayCut()
 	}
 	return inherited(Expiry{Topic: AllTopics, Unknown: "the cluster did not list its topics", Settings: a.settings(), Unwritten: unwritten, NeedsConsent: unwritten || c.Strict})
 }
@@ -133,7 +134,8 @@ func inherited(all ...Expiry) []Expiry {
 	for i, e := range all {
 		all[i].Inherited = true
 		for j, s := range e.Settings {
-			e.Settings[j].Name = settings[s.Name].onBroker[0]
+			d, _ := configdef.DeletionOf(s.Name)
+			e.Settings[j].Name = d.OnBroker[0] // only such a setting can change on a broker
 		}
 	}
 	return all

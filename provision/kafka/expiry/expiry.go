@@ -1,5 +1,5 @@
-// Package expiry predicts which records Kafka deletes after a change of retention or cleanup policy, and refuses such a
-// change without the user's consent.
+// Package expiry predicts which records Kafka deletes after a change of settings, and refuses such a change
+// without the user's consent.
 //
 // This package is not part of weir's public API.
 package expiry
@@ -31,6 +31,8 @@ type Expiry struct {
 	TotalRecords int64 `json:"totalRecords"`
 	// Unknown is the reason why the counts are incomplete.
 	Unknown string `json:"unknown,omitempty"`
+	// Uncountable is true if a setting deletes data that the counts cannot include, such as offloaded records or committed offsets.
+	Uncountable bool `json:"uncountable,omitempty"`
 	// Inherited is true if the brokers' settings change, and false if the topic's do.
 	Inherited bool `json:"inherited"`
 	// Settings lists the effective values that change.
@@ -39,6 +41,8 @@ type Expiry struct {
 	Unwritten bool `json:"unwritten"`
 	// NeedsConsent is true if the change is refused without --yes-delete-data.
 	NeedsConsent bool `json:"needsConsent"`
+	// Refused is the reason why the change is refused even with that flag: it would damage an internal topic.
+	Refused string `json:"refused,omitempty"`
 }
 
 // Setting is the change of one effective value.
@@ -50,6 +54,9 @@ type Setting struct {
 
 // String describes the expiry in one line.
 func (e Expiry) String() string {
+	if e.Refused != "" {
+		return "would damage internal topic " + e.Topic
+	}
 	var changes []string
 	for _, s := range e.Settings {
 		changes = append(changes, fmt.Sprintf("%s from %s to %s", s.Name, s.From, s.To))
@@ -62,6 +69,8 @@ func (e Expiry) amount() string {
 	switch {
 	case e.Topic == AllTopics:
 		return fmt.Sprintf("can expire records in any topic (%s)", e.Unknown)
+	case e.Uncountable:
+		return fmt.Sprintf("can delete data in topic %s (%s)", e.Topic, e.Unknown)
 	case e.Unknown != "":
 		return fmt.Sprintf("expires an unknown number of records in topic %s (%s)", e.Topic, e.Unknown)
 	case e.Records == 0:
@@ -103,6 +112,16 @@ func ConsentToAll(given bool) Consent {
 	return nil
 }
 
+// Refusal returns an error if one of the expiries is refused whatever the consent.
+func Refusal(all []Expiry) error {
+	for _, e := range all {
+		if cause, next, _ := strings.Cut(e.Refused, "\n"+hint.Line("")); cause != "" {
+			return hint.Wrap(errors.New(cause), "%s", next)
+		}
+	}
+	return nil
+}
+
 // Missing returns the expiries that need consent and do not have it.
 func (c Consent) Missing(all []Expiry) []Expiry {
 	return slices.DeleteFunc(slices.Clone(all), func(e Expiry) bool {
@@ -110,11 +129,11 @@ func (c Consent) Missing(all []Expiry) []Expiry {
 	})
 }
 
-// Check returns an error if a change of the stack file is missing consent. The error has the lines that keep the settings.
+// Check returns an error if a change of the stack file is refused, or is missing consent. The error then has the lines that keep the settings.
 func (c Consent) Check(all []Expiry) error {
 	missing := c.Missing(all)
-	if len(missing) == 0 {
-		return nil
+	if err := Refusal(all); err != nil || len(missing) == 0 {
+		return err
 	}
 	text := "the update expires records, and requireConfirmation is set"
 	if slices.ContainsFunc(missing, func(e Expiry) bool { return e.Unwritten }) {

@@ -31,6 +31,9 @@ func summary(all []expiry.Expiry) (text string) {
 		if e.Unknown != "" {
 			text += " unknown"
 		}
+		if e.Refused != "" {
+			text += " always"
+		}
 		if e.NeedsConsent {
 			text += " refused"
 		}
@@ -67,9 +70,22 @@ func TestTopicChange(t *testing.T) {
 		"drift without a leader":            {current: forever, leaderless: true, want: "0/0 unknown refused"},
 		"edit without a leader":             {declared: oneDay, leaderless: true, want: "0/0 unknown"},
 		"size":                              {declared: "retention.bytes=300", want: "1/4"},
-		"size with tiered storage":          {current: "remote.storage.enable=true", declared: "retention.bytes=9000", want: "4/4"},
+		"size with tiered storage":          {current: "remote.storage.enable=true", declared: "remote.storage.enable=true retention.bytes=9000", want: "4/4"},
 		"compaction":                        {declared: compact, want: "4/4"},
 		"compaction lag":                    {current: compact + "min.compaction.lag.ms=9000000000", applied: compact, declared: compact, want: "4/4 refused"},
+		"compaction freeze":                 {current: compact + "min.cleanable.dirty.ratio=1", applied: compact, declared: compact, want: "4/4 refused"},
+		"freeze by the segment time":        {current: compact + "segment.ms=9000000000", applied: compact, declared: compact, want: "4/4 refused"},
+		"new freeze":                        {current: compact, applied: compact, declared: compact + "min.cleanable.dirty.ratio=1", strict: true},
+		"written end of a freeze":           {current: compact, applied: compact, declared: compact + "max.compaction.lag.ms=1", want: "4/4"},
+		"unset ratio, higher default":       {broker: "log.cleaner.min.cleanable.ratio=1", current: compact + "min.cleanable.dirty.ratio=0.9", applied: compact, declared: compact},
+		"ratio without compaction":          {current: "min.cleanable.dirty.ratio=1"},
+		"smaller segments":                  {declared: "segment.bytes=2000000", strict: true, want: "2/4 refused"},
+		"smaller segments, recent records":  {first: true, current: "segment.bytes=2000000000", skip: 2},
+		"tiered storage disabled":           {current: "remote.storage.enable=true", applied: "remote.storage.enable=true", declared: "remote.storage.enable=false", want: "0/4 unknown"},
+		"tiered storage drift":              {current: "remote.storage.enable=TRUE", want: "0/4 unknown refused"},
+		"tiered storage enabled":            {declared: "remote.storage.enable=true", strict: true},
+		"local retention":                   {current: "remote.storage.enable=true", declared: "remote.storage.enable=true local.retention.ms=1", strict: true},
+		"unclean elections":                 {declared: "unclean.leader.election.enable=true", strict: true, want: "0/4 unknown refused"},
 		"minutes override hours":            {broker: "log.retention.hours=9000 log.retention.minutes=120", current: forever, want: "3/4 refused"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -118,8 +134,41 @@ func TestBrokerChange(t *testing.T) {
 	}
 }
 
+func TestBrokerChange_Strict(t *testing.T) {
+	const offsets, share, compact = "__consumer_offsets", "__share_group_state", "cleanup.policy=compact"
+	for name, c := range map[string]struct{ topic, config, running, file, want string }{
+		"shorter offset retention":        {topic: offsets, config: compact, file: "offsets.retention.minutes=60", want: "0/4 unknown refused"},
+		"longer offset retention":         {topic: offsets, config: compact, file: "offsets.retention.minutes=20000"},
+		"offset retention unset":          {topic: offsets, config: compact, running: "offsets.retention.minutes=20000", want: "0/4 unknown refused"},
+		"offset retention, another topic": {topic: "t", file: "offsets.retention.minutes=60"},
+		"cleaner enabled":                 {topic: "t", config: compact, running: "log.cleaner.enable=false", want: "4/4 refused"},
+		"more cleaner threads":            {topic: "t", config: compact, file: "log.cleaner.threads=2"},
+		"retention checks resume":         {topic: "t", running: "log.retention.check.interval.ms=9000000000", want: "2/4 refused"},
+		"more frequent retention checks":  {topic: "t", file: "log.retention.check.interval.ms=1000"},
+		"segments of an internal topic":   {topic: offsets, config: compact, file: "log.roll.hours=1"},
+		"size of an internal topic":       {topic: share, config: "retention.ms=-1", file: "log.retention.bytes=9000", want: "0/4 always refused"},
+		"exempt internal topic":           {topic: share, config: "retention.bytes=-1", file: "log.retention.bytes=9000"},
+		"size that was applied":           {topic: share, running: "log.retention.bytes=9000", file: "log.retention.bytes=9000 log.cleaner.backoff.ms=1 log.roll.hours=1"},
+		"inherited compaction":            {topic: offsets, running: "log.cleanup.policy=compact", want: "2/4 always refused"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b, change := kafkatest.StartTopicBroker(t), toFile(c.file)
+			b.Configure(cluster.SettingSources{File: parse(c.running)})
+			b.Put(c.topic, kafkatest.Log{Ages: ages, Config: parse(c.config)})
+			change.Strict = true
+			all := change.Predict(t.Context(), b.Admin(t))
+			if summary(all) != c.want {
+				t.Errorf("got %q (%v), want %q", summary(all), all, c.want)
+			}
+			if err := expiry.ConsentToAll(true).Check(all); (err != nil) != strings.Contains(c.want, "always") {
+				t.Errorf("with consent: got %v", err)
+			}
+		})
+	}
+}
+
 func TestBrokerChange_StoppedCluster(t *testing.T) {
-	for file, want := range map[string]string{"": "", "log.retention.hours=1": "0/0 unknown refused"} {
+	for file, want := range map[string]string{"": "", "log.retention.hours=1": "0/0 unknown refused", "offsets.retention.minutes=1": "0/0 unknown refused"} {
 		change := toFile(file)
 		change.Strict = true
 		if got := summary(change.Predict(t.Context(), kafkatest.RefusingAdmin(t, kafka.DefaultVersion))); got != want {

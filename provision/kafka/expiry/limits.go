@@ -6,13 +6,14 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
+	"weir/provision/configdef"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/internaltopic"
 )
 
-// The topic settings that decide which records Kafka deletes.
+// The topic settings that decide which records are due for deletion.
 const (
 	cleanupPolicy      = "cleanup.policy"
 	retentionMs        = "retention.ms"
@@ -21,57 +22,28 @@ const (
 	tombstoneRetention = "delete.retention.ms"
 )
 
-// settings holds, for each of those, Kafka's default and the broker settings that replace it, in order of precedence.
-var settings = map[string]struct {
-	fallback string
-	onBroker []string
-}{
-	cleanupPolicy:      {"delete", []string{"log.cleanup.policy"}},
-	retentionMs:        {"604800000", []string{"log.retention.ms", "log.retention.minutes", "log.retention.hours"}},
-	retentionBytes:     {"-1", []string{"log.retention.bytes"}},
-	minCompactionLag:   {"0", []string{"log.cleaner.min.compaction.lag.ms"}},
-	tombstoneRetention: {"86400000", []string{"log.cleaner.delete.retention.ms"}},
-}
-
-// units holds the broker settings that are not in milliseconds.
-var units = map[string]time.Duration{"log.retention.minutes": time.Minute, "log.retention.hours": time.Hour}
-
-// Covers reports whether changes of a topic setting are checked for expiry.
-func Covers(name string) bool { _, ok := settings[name]; return ok }
+// settings holds the settings that can delete data.
+var settings = configdef.Deletions()
 
 // BrokerSettings returns the sorted names of the broker settings whose changes are checked for expiry.
 func BrokerSettings() (names []string) {
 	for _, s := range settings {
-		names = append(names, s.onBroker...)
+		names = append(names, s.OnBroker...)
 	}
 	slices.Sort(names)
 	return names
 }
 
-// limits holds the effective value of every key in settings.
+// limits holds the effective value of every setting in settings, by name.
 type limits map[string]string
 
 // defaultsOf returns the limits of a topic without overrides on a broker.
 func defaultsOf(b cluster.SettingSources) limits {
 	l := limits{}
-	for key, s := range settings {
-		l[key] = s.fallback
-		for _, name := range slices.Backward(s.onBroker) {
-			for _, source := range []map[string]string{b.File, b.ClusterWide, b.PerBroker} {
-				if value, set := source[name]; set {
-					l[key] = inTopicUnit(name, strings.TrimSpace(value))
-				}
-			}
-		}
+	for _, s := range settings {
+		l[s.Name] = s.Inherited(b.File, b.ClusterWide, b.PerBroker)
 	}
 	return l
-}
-
-func inTopicUnit(name, value string) string {
-	if n, err := strconv.ParseInt(value, 10, 32); err == nil && units[name] != 0 {
-		return strconv.FormatInt(max(-1, n*units[name].Milliseconds()), 10)
-	}
-	return value
 }
 
 // with returns the limits of a topic that has these overrides.
@@ -101,23 +73,19 @@ func (l limits) limit(key string) int64 {
 }
 
 // cut describes the records that become deletable: those above an age in milliseconds, and those beyond a partition size.
-type cut struct{ age, size int64 }
-
-var noCut = cut{unlimited, unlimited}
-
-// cutBetween returns the limits of to that are lower than in from.
-func cutBetween(from, to limits) cut {
-	lowered := func(key string) int64 {
-		if to.limit(key) < from.limit(key) {
-			return to.limit(key)
-		}
-		return unlimited
-	}
-	tombstones := max(lowered(tombstoneRetention), to.limit(minCompactionLag))
-	return cut{min(lowered(retentionMs), lowered(minCompactionLag), tombstones), lowered(retentionBytes)}
+type cut struct {
+	age, size int64
+	// shortens is true if a limit is lowered, and false if Kafka only enforces the current limits sooner.
+	shortens bool
+	// uncountable names other data that becomes deletable.
+	uncountable string
 }
 
-func (c cut) union(other cut) cut { return cut{min(c.age, other.age), min(c.size, other.size)} }
+var noCut = cut{age: unlimited, size: unlimited}
+
+func (c cut) union(other cut) cut {
+	return cut{min(c.age, other.age), min(c.size, other.size), c.shortens || other.shortens, max(c.uncountable, other.uncountable)}
+}
 
 // transition is the change of one replica's limits.
 type transition struct {
@@ -126,16 +94,62 @@ type transition struct {
 	written map[string]bool
 }
 
-// asWritten returns the limits after only the written changes.
-func (t transition) asWritten() limits {
+// unwritten returns the part of the transition that follows the written changes.
+func (t transition) unwritten() transition {
 	asked := maps.Clone(t.to)
 	maps.DeleteFunc(asked, func(key, _ string) bool { return !t.written[key] })
-	return t.from.with(asked)
+	return transition{from: t.from.with(asked), to: t.to}
 }
 
-// mayCut reports whether a change of a broker's defaults lowers a limit of some topic, whatever its overrides are.
+// cut returns the records of a topic that become deletable.
+func (t transition) cut(topic string) cut {
+	c := t.lowered()
+	for _, s := range settings {
+		c = c.union(t.released(s, topic))
+	}
+	return c
+}
+
+// lowered returns the limits that the transition lowers.
+func (t transition) lowered() cut {
+	lowered := func(key string) int64 {
+		if t.to.limit(key) < t.from.limit(key) {
+			return t.to.limit(key)
+		}
+		return unlimited
+	}
+	tombstones := max(lowered(tombstoneRetention), t.to.limit(minCompactionLag))
+	c := cut{age: min(lowered(retentionMs), lowered(minCompactionLag), tombstones), size: lowered(retentionBytes)}
+	c.shortens = c != noCut
+	return c
+}
+
+// released returns the records that a setting other than a limit no longer holds back. The owner of an internal topic does
+// not need the records that are already due.
+func (t transition) released(s configdef.Deletion, topic string) cut {
+	c := noCut
+	switch {
+	case !s.KeepsLess(t.from[s.Name], t.to[s.Name]), s.OnlyTopic != "" && s.OnlyTopic != topic:
+	case s.Effect == configdef.Uncountable:
+		c.uncountable = s.Data
+	case !internaltopic.Is(topic):
+		if s.Effect&configdef.DelaysRetention != 0 {
+			c.age, c.size = t.to.limit(retentionMs), t.to.limit(retentionBytes)
+		}
+		if s.Effect&configdef.DelaysCompaction != 0 {
+			c.age = min(c.age, t.to.limit(minCompactionLag))
+		}
+	}
+	return c
+}
+
+// mayCut reports whether a change of a broker's defaults makes records of some topic deletable, whatever its overrides are.
 func (t transition) mayCut() bool {
-	both := map[string]string{cleanupPolicy: "compact,delete"}
-	finite := map[string]string{retentionMs: "0", minCompactionLag: "0"}
-	return cutBetween(t.from.with(both), t.to.with(both)) != noCut || cutBetween(t.from.with(finite), t.to.with(finite)) != noCut
+	lowersWith := func(overrides map[string]string) bool {
+		return transition{from: t.from.with(overrides), to: t.to.with(overrides)}.lowered() != noCut
+	}
+	return lowersWith(map[string]string{cleanupPolicy: "compact,delete"}) || lowersWith(map[string]string{retentionMs: "0", minCompactionLag: "0"}) ||
+		slices.ContainsFunc(settings, func(s configdef.Deletion) bool {
+			return s.Effect != configdef.Bounds && s.KeepsLess(t.from[s.Name], t.to[s.Name])
+		})
 }

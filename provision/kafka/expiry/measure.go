@@ -10,13 +10,15 @@ import (
 
 	"github.com/IBM/sarama"
 
+	"weir/provision/configdef"
 	"weir/provision/kafka"
 	"weir/provision/kafka/admins"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/internaltopic"
 	"weir/provision/phrase"
 )
 
-// affected is a topic with the partitions whose limits a change lowers.
+// affected is a topic with the partitions in which a change makes records deletable.
 type affected struct {
 	name       string
 	partitions []partition
@@ -25,6 +27,8 @@ type affected struct {
 	tiered bool
 	// lasting is true if an unwritten change counts even before any record is due, because the user has not chosen the new limit.
 	lasting bool
+	// refusal is set if the change would damage an internal topic.
+	refusal error
 }
 
 type partition struct {
@@ -39,8 +43,9 @@ func affectedBy(t kafka.Topic, partitions []cluster.Partition, on func(broker in
 		one := partition{p, noCut, noCut}
 		for _, id := range p.Replicas {
 			change := on(id)
-			if c := cutBetween(change.from, change.to); c != noCut {
-				one.all, one.unwritten = one.all.union(c), one.unwritten.union(cutBetween(change.asWritten(), change.to))
+			a.refusal = cmp.Or(a.refusal, internaltopic.CheckSettings(t.Name, change.from, change.to))
+			if c := change.cut(t.Name); c != noCut {
+				one.all, one.unwritten = one.all.union(c), one.unwritten.union(change.unwritten().cut(t.Name))
 				a.record(change)
 			}
 		}
@@ -51,11 +56,13 @@ func affectedBy(t kafka.Topic, partitions []cluster.Partition, on func(broker in
 	return a
 }
 
+// record notes the limits that change, and the other settings whose change deletes data of the topic.
 func (a *affected) record(t transition) {
-	for key, from := range t.from {
-		if from != t.to[key] {
-			a.changes[key] = Setting{key, from, t.to[key]}
-			a.lasting = a.lasting || key == cleanupPolicy && !t.written[key]
+	for _, s := range settings {
+		from, to := t.from[s.Name], t.to[s.Name]
+		if s.Effect == configdef.Bounds && from != to || t.released(s, a.name) != noCut || a.name == AllTopics && s.KeepsLess(from, to) {
+			a.changes[s.Name] = Setting{s.Name, from, to}
+			a.lasting = a.lasting || s.Name == cleanupPolicy && !t.written[s.Name]
 		}
 	}
 }
@@ -71,11 +78,15 @@ type logs struct {
 	firstKept map[int64]map[string]int64
 }
 
-// measure returns the expiries of the topics that have records. If strict is set, written changes need consent too.
+// measure returns the refusals, and the expiries of the topics that have records. If strict is set, written changes need consent too.
 func measure(ctx context.Context, admin *cluster.Admin, v cluster.View, strict bool, topics ...affected) (all []Expiry) {
 	l := readLogs(ctx, admin, v, topics)
 	for _, t := range topics {
-		if e := l.expiry(t); e.TotalRecords > 0 || e.Unknown != "" {
+		shortens := slices.ContainsFunc(t.partitions, func(p partition) bool { return p.all.shortens })
+		if e := l.expiry(t); t.refusal != nil {
+			e.NeedsConsent, e.Refused = true, t.refusal.Error()
+			all = append(all, e)
+		} else if e.Records > 0 || e.Unknown != "" || e.TotalRecords > 0 && shortens {
 			e.NeedsConsent = e.Unwritten || strict && (e.Records > 0 || e.Unknown != "")
 			all = append(all, e)
 		}
@@ -124,10 +135,13 @@ func (l logs) expiry(t affected) Expiry {
 			unknown, e.Unwritten = append(unknown, name), e.Unwritten || p.unwritten != noCut
 		} else if total := l.end[name] - l.start[name]; total > 0 {
 			e.Records, e.TotalRecords, e.Bytes = e.Records+due, e.TotalRecords+total, e.Bytes+share(l.sizes[name], due, total)
-			e.Unwritten = e.Unwritten || unwritten > 0 || t.lasting && p.unwritten != noCut
+			e.Unwritten = e.Unwritten || unwritten > 0 || t.lasting && p.unwritten.shortens || p.unwritten.uncountable != ""
+			if p.all.uncountable != "" {
+				e.Uncountable, e.Unknown = true, "weir cannot count the "+p.all.uncountable
+			}
 		}
 	}
-	if len(unknown) > 0 {
+	if len(unknown) > 0 && !e.Uncountable {
 		e.Unknown = "no leader reported the offsets of " + phrase.List(unknown)
 	}
 	return e

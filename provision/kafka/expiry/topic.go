@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"weir/provision/configdef"
 	"weir/provision/kafka"
 	"weir/provision/kafka/admins"
 	"weir/provision/kafka/cluster"
@@ -30,8 +31,8 @@ func OfTopic(ctx context.Context, admin *cluster.Admin, current kafka.Topic, con
 	return TopicChange{Current: current, Config: config, Applied: &current, Strict: strict}.Predict(ctx, admin)
 }
 
-// Predict returns one expiry if the change lowers a limit and the topic has records, and otherwise none. It sends no
-// request unless a setting that the package [Covers] changes.
+// Predict returns one expiry if the change lowers a limit of a topic with records, or makes records deletable in another way.
+// It sends no request unless one of [configdef.Deletions] changes.
 func (c TopicChange) Predict(ctx context.Context, admin *cluster.Admin) ([]Expiry, error) {
 	if len(edited(c.Current.Config, c.Config)) == 0 {
 		return nil, nil
@@ -74,16 +75,17 @@ func (c TopicChange) written() map[string]bool {
 		maps.DeleteFunc(written, func(key string, _ bool) bool { return c.Current.Config[key] == "-1" })
 	}
 	changed := edited(c.Current.Config, c.Config)
-	for key := range settings {
-		written[key] = written[key] || !changed[key]
+	for _, s := range settings {
+		written[s.Name] = written[s.Name] || !changed[s.Name]
 	}
 	return written
 }
 
-// omits reports whether one of the changes removes an override.
+// omits reports whether one of the changes removes the override of a limit.
 func (c TopicChange) omits(changes map[string]Setting) bool {
 	for key := range changes {
-		if _, declared := c.Config[key]; !declared && c.Current.Config[key] != "" {
+		s, _ := configdef.DeletionOf(key)
+		if _, declared := c.Config[key]; !declared && c.Current.Config[key] != "" && s.Effect == configdef.Bounds {
 			return true
 		}
 	}
@@ -93,10 +95,10 @@ func (c TopicChange) omits(changes map[string]Setting) bool {
 // edited returns the covered settings that were added, changed or removed.
 func edited(before, after map[string]string) map[string]bool {
 	before, keys := kafka.AsWritten(after, before), map[string]bool{}
-	for key := range settings {
-		was, had := before[key]
-		if now, has := after[key]; was != now || had != has {
-			keys[key] = true
+	for _, s := range settings {
+		was, had := before[s.Name]
+		if now, has := after[s.Name]; was != now || had != has {
+			keys[s.Name] = true
 		}
 	}
 	return keys

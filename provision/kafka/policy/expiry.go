@@ -51,7 +51,7 @@ func (c Change) expiryGate(roll rolling.Roll) func(context.Context, int32) error
 			return err
 		}
 		err = c.ExpireRecords.Check(all)
-		if slices.ContainsFunc(c.ExpireRecords.Missing(all), func(e expiry.Expiry) bool { return e.Unknown == "" }) {
+		if expiry.Refusal(all) != nil || slices.ContainsFunc(c.ExpireRecords.Missing(all), func(e expiry.Expiry) bool { return e.Unknown == "" || e.Uncountable }) {
 			return backoff.Permanent(err)
 		}
 		return err // a partition may get a leader

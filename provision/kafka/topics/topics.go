@@ -19,6 +19,7 @@ import (
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/demotion"
 	"weir/provision/kafka/expiry"
+	"weir/provision/kafka/internaltopic"
 	"weir/provision/machine"
 	"weir/provision/phrase"
 	"weir/provision/problem"
@@ -81,6 +82,9 @@ func (t Topic) CheckExpiry(ctx context.Context, admin *cluster.Admin, current ka
 	return all, t.ExpireRecords.Check(all)
 }
 
+// CheckCreate returns an error if the topic may only be updated, because a new one would be unfit as an internal topic.
+func (t Topic) CheckCreate() error { return internaltopic.CheckCreate(t.Name, t.Partitions, t.Config) }
+
 // CreateStep describes the creation of the topic.
 func (t Topic) CreateStep() machine.Step {
 	parts := []string{phrase.Count(int(t.Partitions), "partition"), fmt.Sprintf("replication factor %d", t.ReplicationFactor)}
@@ -124,12 +128,17 @@ func (t Topic) Apply(ctx context.Context, admin *cluster.Admin, grows bool) (mod
 }
 
 func (t Topic) createOrUpdate(ctx context.Context, admin *cluster.Admin) (modified bool, err error) {
-	err = t.run(func() error { return admin.Create(ctx, t.Topic) }, t.CreateStep())
-	if !errors.Is(err, sarama.ErrTopicAlreadyExists) {
-		return err == nil || errors.Is(err, sarama.ErrRequestTimedOut), err // the controller continues after a timeout
+	refusal := t.CheckCreate()
+	if refusal == nil {
+		err = t.run(func() error { return admin.Create(ctx, t.Topic) }, t.CreateStep())
+		if !errors.Is(err, sarama.ErrTopicAlreadyExists) {
+			return err == nil || errors.Is(err, sarama.ErrRequestTimedOut), err // the controller continues after a timeout
+		}
 	}
 	current, err := admin.Describe(ctx, t.Name)
-	if err != nil {
+	if refusal != nil && errors.Is(err, kafka.ErrNoTopic) {
+		return false, refusal
+	} else if err != nil {
 		return false, err
 	}
 	p := t.Plan(current)

@@ -12,6 +12,7 @@ import (
 	"weir/provision/connect"
 	"weir/provision/connect/connector"
 	"weir/provision/kafka"
+	"weir/provision/kafka/internaltopic"
 	"weir/provision/properties"
 )
 
@@ -41,12 +42,14 @@ func checkReservedNames(c *validate.Checker) {
 		}
 	}
 	for i, t := range c.Config.Topics {
-		internal := slices.ContainsFunc(connect.Topics(), func(own kafka.Topic) bool { return own.Name == t.Name })
-		if internal && t.Config["cleanup.policy"] != "compact" {
-			c.Add(fmt.Sprintf("topics[%d].config", i), "the Connect workers keep their state in %s, so it needs cleanup.policy: compact", t.Name)
+		if !slices.ContainsFunc(connect.Topics(), func(own kafka.Topic) bool { return own.Name == t.Name }) {
+			continue
 		}
-		if t.Name == connector.ConfigsTopic && t.Partitions > 1 {
-			c.Add(fmt.Sprintf("topics[%d].partitions", i), "must be 1, because the Connect workers rely on the order of %s", t.Name)
+		if err := internaltopic.CheckPolicy(t.Name, t.Config); err != nil {
+			c.Add(fmt.Sprintf("topics[%d].config", i), "%v", err)
+		}
+		if err := internaltopic.CheckPartitionCount(t.Name, t.Partitions); err != nil {
+			c.Add(fmt.Sprintf("topics[%d].partitions", i), "%v", err)
 		}
 	}
 }

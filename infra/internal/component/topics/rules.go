@@ -1,7 +1,6 @@
 package topics
 
 import (
-	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -11,6 +10,7 @@ import (
 
 	"weir/infra/internal/config"
 	"weir/infra/internal/validate"
+	"weir/provision/configdef"
 )
 
 // rules holds the parsed topicRules section. An invalid rule is reported once, and not enforced.
@@ -103,18 +103,11 @@ func (r rules) checkRetention(c *validate.Checker, path string, t config.Topic) 
 }
 
 // defaultRetentionsMs returns the brokers' default retention, and its value under each override. A negative value
-// means forever. The most precise of Kafka's three settings wins.
+// means forever.
 func defaultRetentionsMs(k *config.Kafka) (all []int64) {
+	retention, _ := configdef.DeletionOf("retention.ms")
 	for _, o := range append([]config.Override{{}}, k.Overrides...) {
-		ms := 168 * time.Hour.Milliseconds()
-		for _, s := range []struct {
-			name string
-			unit time.Duration
-		}{{"log.retention.hours", time.Hour}, {"log.retention.minutes", time.Minute}, {"log.retention.ms", time.Millisecond}} {
-			if n, err := strconv.ParseInt(strings.TrimSpace(cmp.Or(o.Config[s.name], k.Config[s.name])), 10, 64); err == nil {
-				ms = n * s.unit.Milliseconds()
-			}
-		}
+		ms, _ := strconv.ParseInt(retention.Inherited(k.Config, o.Config), 10, 64) // an invalid value is reported separately
 		all = append(all, ms)
 	}
 	return all

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strconv"
 
@@ -18,6 +19,7 @@ import (
 	"weir/ops/internal/ui/table"
 	"weir/provision/hint"
 	"weir/provision/inventory"
+	"weir/provision/kafka/internaltopic"
 	"weir/provision/phrase"
 )
 
@@ -53,6 +55,11 @@ again; no record is duplicated.`,
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
 		if len(r.Topics) == 0 {
 			return exit.Usage(hint.Wrap(errors.New("--topic is required"), "pass --topic '.*' for all topics; `ops backup list` shows them"))
+		}
+		for _, old := range slices.Sorted(maps.Keys(r.Rename)) {
+			if name := r.Rename[old]; name != old && internaltopic.Is(name) {
+				return exit.Usage(hint.Wrap(fmt.Errorf("cannot restore %s into internal topic %s", old, name), "choose another name (%s)", internaltopic.Manual))
+			}
 		}
 		if r.Now = a.Console.Now; at != "" {
 			if r.At, err = date.ParsePast(at, r.Now()); err != nil {

@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"weir/ops/internal/inspect/status"
-	"weir/ops/internal/topics/topic"
 	"weir/provision/hint"
 	"weir/provision/inventory"
+	"weir/provision/kafka/internaltopic"
 	"weir/provision/kafka/storage"
 	"weir/provision/mount"
 	"weir/provision/parallel"
@@ -99,7 +99,7 @@ func (c Cluster) checkTopic(ctx context.Context, name string) error {
 	switch {
 	case name == "":
 		return nil
-	case topic.Internal(name):
+	case internaltopic.Is(name):
 		return refuse("is an internal topic")
 	case !slices.ContainsFunc(c.Topics(), func(t Topic) bool { return t.Name == name }):
 		return refuse("has no replica on the brokers' disks")

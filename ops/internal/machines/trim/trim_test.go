@@ -213,7 +213,8 @@ func TestPlan_ShowsTheLoss(t *testing.T) {
 func TestPlan_Refuses(t *testing.T) {
 	f := newFixture(t, 0, batches, []int{0})
 	for want, r := range map[string]Request{
-		"is an internal topic": {"__consumer_offsets", mib}, "is compacted": {"table", mib}, "has no replica": {"log", mib},
+		"is an internal topic": {"__consumer_offsets", mib}, "offsets is an internal topic": {"connect-offsets", mib},
+		"is compacted": {"table", mib}, "has no replica": {"log", mib},
 		"would still be": {"logs", 6 * mib}, "needs another 1 MiB to copy": {"logs", mib}, "has no reserve": {},
 	} {
 		if _, err := f.plan(t, r); err == nil || !strings.Contains(err.Error(), want) {

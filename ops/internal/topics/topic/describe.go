@@ -18,6 +18,7 @@ import (
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/internaltopic"
 	"weir/provision/phrase"
 )
 
@@ -61,7 +62,7 @@ func Describe(ctx context.Context, s *connection.Session, name string) (Descript
 	if len(partitions) == 0 {
 		return Description{}, view.NoTopic(name)
 	}
-	d := Description{Name: name, Internal: Internal(name)}
+	d := Description{Name: name, Internal: internaltopic.Reserved(name)}
 	sizes, sizeErrs := Sizes(ctx, s, view.Brokers)
 	earliest, _ := Offsets(ctx, s, view, partitions, Earliest)
 	latest, failed := Offsets(ctx, s, view, partitions, Latest)

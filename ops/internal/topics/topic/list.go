@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/IBM/sarama"
 
@@ -16,6 +15,7 @@ import (
 	"weir/provision/broker"
 	"weir/provision/inventory"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/internaltopic"
 	"weir/provision/wire"
 )
 
@@ -53,13 +53,10 @@ func ListAll(ctx context.Context, s *connection.Session, internal bool) (List, e
 	return list, nil
 }
 
-// Internal reports whether name is one of Kafka's internal topics.
-func Internal(name string) bool { return strings.HasPrefix(name, "__") }
-
 func summaries(view cluster.View, sizes map[int32]Disk, declared []inventory.Topic) []Summary {
 	all, byTopic := []Summary{}, view.ByTopic()
 	for _, name := range view.TopicNames() {
-		t := Summary{Name: name, Internal: Internal(name), Partitions: len(byTopic[name])}
+		t := Summary{Name: name, Internal: internaltopic.Reserved(name), Partitions: len(byTopic[name])}
 		t.Declared = slices.ContainsFunc(declared, func(d inventory.Topic) bool { return d.Name == name })
 		t.ReplicationFactor, t.UnderReplicated, t.Leaderless = cluster.Tally(byTopic[name])
 		for _, p := range byTopic[name] {
