@@ -11,6 +11,7 @@ import (
 	"weir/provision/configdef"
 	"weir/provision/kafka/listener"
 	"weir/provision/machine"
+	"weir/provision/memo"
 	"weir/provision/problem"
 	"weir/provision/properties"
 	"weir/provision/systemd"
@@ -211,8 +212,10 @@ var brokerOnlyPrefixes = []string{
 
 // Unread returns the keys in controller.properties that have no effect on a controller. They stay in the file,
 // because removing them would needlessly change it on every cluster.
-func (s Spec) Unread() []string {
-	return slices.DeleteFunc(configdef.Of(s.Version).Names(configdef.Broker), func(key string) bool {
+func (s Spec) Unread() []string { return slices.Clone(brokerOnlyKeys(s.Version)) }
+
+var brokerOnlyKeys = memo.Of(func(version string) []string {
+	return slices.DeleteFunc(configdef.Of(version).Names(configdef.Broker), func(key string) bool {
 		return !slices.ContainsFunc(brokerOnlyPrefixes, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
 	})
-}
+})

@@ -58,8 +58,9 @@ type Endpoints []Endpoint
 // Endpoints returns every listener that the cluster has in the spec's stage. Only this file derives listeners from
 // Listeners, TLS, Security and ExternalListeners. The spec's defaults must have been applied.
 func (s Spec) Endpoints() (all Endpoints) {
-	if s.admitsAll() {
-		all = s.declaredEndpoints()
+	const usual = 5
+	if all = make(Endpoints, 0, usual); s.admitsAll() {
+		all = append(all, s.declaredEndpoints()...)
 	}
 	var certificates []string
 	if s.Security != nil {

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"sync"
 
 	"weir/provision/kafka/internal/storecheck"
 	"weir/provision/kafka/internal/storecopy"
@@ -103,6 +104,8 @@ func StoreChecker(home string) storecheck.Checker {
 	return storecheck.Checker{Home: home, CopyDir: storecopy.Dir, Units: []string{machine.UnitDir + "/" + Unit, machine.UnitDir + "/" + ControllerUnit}}
 }
 
+var storePrecheckScript = sync.OnceValue(StoreChecker("").Precheck)
+
 // storePrecheck returns the validation of a machine's stores, or nil if none of the nodes uses TLS.
 func (s Spec) storePrecheck(nodes []storecopy.Node) *machine.Precheck {
 	usesTLS := func(n storecopy.Node) bool {
@@ -111,7 +114,7 @@ func (s Spec) storePrecheck(nodes []storecopy.Node) *machine.Precheck {
 	if !slices.ContainsFunc(nodes, usesTLS) {
 		return nil
 	}
-	check := machine.Precheck{Script: StoreChecker("").Precheck()}
+	check := machine.Precheck{Script: storePrecheckScript()}
 	if s.TLS != nil {
 		check.Guards = []string{s.keyFile(), s.trustFile()}
 	}

@@ -31,6 +31,7 @@ func (s Spec) section(title string, settings []setting) properties.Section {
 	if s.Plain {
 		out.Title = ""
 	}
+	out.Settings = slices.Grow(out.Settings, len(settings))
 	for _, row := range settings {
 		if !has.Has(row.needs) || row.unless != 0 && has.Has(row.unless) || s.Plain && row.added {
 			continue

@@ -13,6 +13,7 @@ import (
 
 	"weir/provision/broker"
 	"weir/provision/configdef"
+	"weir/provision/memo"
 	"weir/provision/release"
 )
 
@@ -191,16 +192,23 @@ func (v Version) InSync(minISR, replicas int) int {
 var patchPattern = regexp.MustCompile(`^(\d+\.\d+)\.(?:0|[1-9]\d{0,2})$`)
 
 // LookUp returns the version with the given name, which may be any patch release of a supported series. It does not
-// check that the release exists. ok is false if weir does not support the version.
+// check that the release exists. ok is false if weir does not support the version. Results share their
+// slices and maps.
 func LookUp(name string) (v Version, ok bool) {
+	v = versionNamed(name)
+	return v, v.Name != ""
+}
+
+var versionNamed = memo.Of(func(name string) Version {
 	key := name
 	if m := patchPattern.FindStringSubmatch(name); m != nil {
 		key = m[1]
 	} else if name != articleVersion {
-		return Version{}, false
+		return Version{}
 	}
-	if v, ok = series[key]; !ok {
-		return Version{}, false
+	v, ok := series[key]
+	if !ok {
+		return Version{}
 	}
 	v.Name, v.Series = name, key
 	for feature, levels := range configdef.Of(name).Features() {
@@ -209,8 +217,8 @@ func LookUp(name string) (v Version, ok bool) {
 		}
 		v.Levels[feature] = broker.Levels{Min: levels.Min, Max: levels.Max}
 	}
-	return v, true
-}
+	return v
+})
 
 // Pattern returns the form in which messages name all releases of the version's series, such as "4.4.x".
 func (v Version) Pattern() string {

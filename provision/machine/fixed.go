@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"weir/provision/memo"
 	"weir/provision/properties"
 )
 
@@ -159,10 +160,12 @@ func (x Fixed) keys(settings map[string]string) []string {
 	return slices.DeleteFunc(keys, func(k string) bool { return !strings.HasPrefix(k, x.Setting) })
 }
 
+var partPattern = memo.Of(regexp.MustCompile)
+
 // parts returns the parts of a value that x.Part selects.
 func (x Fixed) parts(value string) []string {
 	var all []string
-	for _, found := range regexp.MustCompile(cmp.Or(x.Part, "(.+)")).FindAllStringSubmatch(value, -1) {
+	for _, found := range partPattern(cmp.Or(x.Part, "(.+)")).FindAllStringSubmatch(value, -1) {
 		all = append(all, found[1])
 	}
 	return all

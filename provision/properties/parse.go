@@ -59,7 +59,7 @@ const whitespace = " \t\f"
 // logicalLines yields each logical line with its starting line number. It joins continuation lines and skips
 // comments.
 func logicalLines(text string) func(yield func(int, string) bool) {
-	text = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text)
+	text = strings.ReplaceAll(strings.ReplaceAll(text, "\r\n", "\n"), "\r", "\n")
 	return func(yield func(int, string) bool) {
 		var joined strings.Builder
 		first, number, open := 0, 0, false

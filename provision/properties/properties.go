@@ -171,6 +171,7 @@ var secretLine = regexp.MustCompile(`(?i)^(\s*[\w.-]*(?:` + SecretKeywords + `|\
 // digest. Equal values get equal digests, so a diff still detects changes.
 func Masked(text string) string {
 	var out strings.Builder
+	out.Grow(len(text))
 	lines := strings.SplitAfter(text, "\n")
 	for i := 0; i < len(lines); i++ {
 		found := matchSecret(strings.TrimRight(lines[i], "\r\n"))
@@ -211,8 +212,8 @@ func WithoutDigests(text string) string { return digested.ReplaceAllString(text,
 
 var digested = regexp.MustCompile(`\[secret [0-9a-f]{8}\]`)
 
-// secretEndings has the last two letters of each keyword of secretLine.
-var secretEndings = strings.Split("rd wd se et al ey en lt ig", " ")
+// secretEndings has the ending of each keyword of secretLine.
+var secretEndings = strings.Fields("password passwd passphrase secret credential key token encryptionsalt jaas.config")
 
 // matchSecret returns the submatches of secretLine. That expression is slow, and every plan masks every file, so the end
 // of the setting's name is checked first.
@@ -222,7 +223,7 @@ func matchSecret(line string) []string {
 		return nil
 	}
 	name := strings.TrimSuffix(strings.ToLower(strings.TrimSpace(line[:end])), "s")
-	if !slices.Contains(secretEndings, name[max(0, len(name)-2):]) {
+	if !slices.ContainsFunc(secretEndings, func(ending string) bool { return strings.HasSuffix(name, ending) }) {
 		return nil
 	}
 	return secretLine.FindStringSubmatch(line)

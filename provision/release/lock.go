@@ -15,6 +15,8 @@ import (
 	"sync"
 
 	"gopkg.in/yaml.v3"
+
+	"weir/provision/memo"
 )
 
 // Lock identifies a release and lists all of its items. Its YAML form is meant to be reviewed and committed.
@@ -163,11 +165,24 @@ func (l Lock) Sums() (string, error) {
 // Digest returns the release's identity, which is the hex SHA-256 of Sums. It returns ErrPacked if the lock
 // contains an archive.
 func (l Lock) Digest() (string, error) {
+	if last, known := digests.Load(l.String()); known && slices.Equal(last.(digested).items, l.Items) {
+		return last.(digested).digest, nil
+	}
 	sums, err := l.Sums()
 	if err != nil {
 		return "", err
 	}
-	return sum([]byte(sums)), nil
+	digest := sum([]byte(sums))
+	digests.Store(l.String(), digested{slices.Clone(l.Items), digest})
+	return digest, nil
+}
+
+// digests holds the last digest of each release, because every spec needs one. It applies only to equal items.
+var digests sync.Map
+
+type digested struct {
+	items  []Item
+	digest string
 }
 
 // sum returns the hex SHA-256 of data.
@@ -184,22 +199,27 @@ var locks embed.FS
 // Named returns the built-in lock with the given name and version.
 func Named(name, version string) (Lock, error) {
 	file := "locks/" + name + "-" + version + ".yaml"
-	data, err := locks.ReadFile(file)
-	if err != nil {
+	if _, err := fs.Stat(locks, file); err != nil {
 		return Lock{}, fmt.Errorf("no lock file for %s %s (available: %s)", name, version, strings.Join(Available(), ", "))
 	}
-	once, _ := parsed.LoadOrStore(file, sync.OnceValues(func() (Lock, error) { return Parse(file, data) }))
-	l, err := once.(func() (Lock, error))()
+	l, err := parsed(file)()
 	l.Items = slices.Clone(l.Items) // the caller may modify the slice
 	return l, err
 }
 
 // parsed caches the built-in locks by file name, because parsing one takes a few milliseconds and every spec
 // reads its lock.
-var parsed sync.Map
+var parsed = memo.Of(func(file string) func() (Lock, error) {
+	return sync.OnceValues(func() (Lock, error) {
+		data, _ := locks.ReadFile(file) // it is embedded
+		return Parse(file, data)
+	})
+})
 
 // Available lists the built-in locks, such as "kafka 3.9.2", sorted by file name.
-func Available() []string {
+func Available() []string { return slices.Clone(available()) }
+
+var available = sync.OnceValue(func() []string {
 	files, err := fs.Glob(locks, "locks/*.yaml")
 	if err != nil {
 		panic(err) // unreachable: the pattern is a valid constant
@@ -210,4 +230,4 @@ func Available() []string {
 		names = append(names, strings.Replace(name, "-", " ", 1))
 	}
 	return names
-}
+})

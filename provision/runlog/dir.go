@@ -153,7 +153,7 @@ func Read(path string) (entries []Entry, running bool, err error) {
 		return nil, false, err
 	}
 	defer f.Close()
-	lines := bufio.NewReaderSize(io.LimitReader(f, sizeLimit), 64<<10)
+	lines := bufio.NewReader(io.LimitReader(f, sizeLimit))
 	for {
 		line, err := lines.ReadBytes('\n')
 		var e Entry

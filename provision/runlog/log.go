@@ -9,12 +9,12 @@ import (
 	"os"
 	"os/user"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
 	"syscall"
 	"time"
+	"unicode/utf8"
 )
 
 // Log writes the entries of one run. It is safe for concurrent use. Writing to a nil Log is a no-op, so that a
@@ -130,12 +130,16 @@ type mask struct {
 }
 
 func (m *mask) add(secrets []string) {
+	known := len(m.secrets)
 	for _, secret := range secrets {
 		for _, text := range append(strings.Split(secret, "\n"), secret) {
 			if text = strings.TrimSpace(text); len(text) >= minSecretLen && !slices.Contains(m.secrets, text) {
 				m.secrets = append(m.secrets, text)
 			}
 		}
+	}
+	if len(m.secrets) == known {
+		return
 	}
 	slices.SortFunc(m.secrets, func(a, b string) int { return cmp.Or(cmp.Compare(len(b), len(a)), strings.Compare(a, b)) })
 	var pairs []string
@@ -145,30 +149,54 @@ func (m *mask) add(secrets []string) {
 	m.replacer = strings.NewReplacer(pairs...)
 }
 
-// jsonString matches a JSON string, including the following colon if the string is an object key.
-var jsonString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"(:?)`)
-
 // apply masks secrets in string values and leaves keys unchanged. It decodes each value first, because in the
 // encoded form a match could start inside an escape sequence.
 func (m *mask) apply(line []byte) []byte {
 	if len(m.secrets) == 0 {
 		return line
 	}
-	return jsonString.ReplaceAllFunc(line, func(quoted []byte) []byte {
-		var text string
-		if bytes.HasSuffix(quoted, []byte(":")) || json.Unmarshal(quoted, &text) != nil {
-			return quoted
+	out := make([]byte, 0, len(line)+1)
+	for {
+		start, end := nextString(line)
+		if end < 0 {
+			return append(out, line...)
 		}
-		hidden := m.replacer.Replace(text)
-		if hidden == text {
-			return quoted
+		quoted := line[start:end]
+		if !bytes.HasPrefix(line[end:], []byte(":")) {
+			quoted = m.applyToString(quoted)
 		}
-		quoted, err := json.Marshal(hidden)
-		if err != nil {
-			return []byte(`"` + masked + `"`) // unreachable: marshaling a string cannot fail
+		out, line = append(append(out, line[:start]...), quoted...), line[end:]
+	}
+}
+
+// nextString returns the bounds of the first JSON string in text, with its quotes. end is -1 if text has no string.
+func nextString(text []byte) (start, end int) {
+	start = bytes.IndexByte(text, '"')
+	for i := start + 1; start >= 0 && i < len(text); i++ {
+		switch text[i] {
+		case '\\':
+			i++
+		case '"':
+			return start, i + 1
 		}
+	}
+	return start, -1
+}
+
+func (m *mask) applyToString(quoted []byte) []byte {
+	text := string(quoted[1 : len(quoted)-1])
+	if encoded := strings.Contains(text, `\`) || !utf8.ValidString(text); encoded && json.Unmarshal(quoted, &text) != nil {
 		return quoted
-	})
+	}
+	hidden := m.replacer.Replace(text)
+	if hidden == text {
+		return quoted
+	}
+	quoted, err := json.Marshal(hidden)
+	if err != nil {
+		return []byte(`"` + masked + `"`) // unreachable: marshaling a string cannot fail
+	}
+	return quoted
 }
 
 // Masker masks secrets in arbitrary text in the same way as Log.Hide. It is not safe for concurrent use.

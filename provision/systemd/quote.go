@@ -91,7 +91,7 @@ func (t *text) section(name string) {
 
 func (t *text) comment(line string) { fmt.Fprintf(t, "# %s\n", line) }
 
-func (t *text) set(key, value string) { fmt.Fprintf(t, "%s=%s\n", key, value) }
+func (t *text) set(key, value string) { t.WriteString(key + "=" + value + "\n") }
 
 // words writes a list-valued setting. It writes nothing if the list is empty.
 func (t *text) words(key string, list []string) {

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
+
+	"weir/provision/memo"
 )
 
 // Copy copies the non-zero fields of from into the matching zero-valued fields of to, which must be a pointer
@@ -21,27 +23,36 @@ func Copy(to, from any) {
 	fill(reflect.ValueOf(to).Elem(), values)
 }
 
+// fieldsOf returns the fields of a struct, with lowercase names.
+var fieldsOf = memo.Of(func(t reflect.Type) (all []reflect.StructField) {
+	for f := range t.Fields() {
+		f.Name = strings.ToLower(f.Name)
+		all = append(all, f)
+	}
+	return all
+})
+
 // collect adds the non-zero fields of from to values, keyed by lowercase name.
 func collect(from reflect.Value, values map[string]reflect.Value) {
-	for i := range from.NumField() {
-		f, v := from.Type().Field(i), reflect.Indirect(from.Field(i))
+	for i, f := range fieldsOf(from.Type()) {
+		v := reflect.Indirect(from.Field(i))
 		switch {
 		case f.Anonymous && v.IsValid() && v.Kind() == reflect.Struct:
 			collect(v, values)
 		case f.IsExported() && v.IsValid() && !v.IsZero():
-			values[strings.ToLower(f.Name)] = v
+			values[f.Name] = v
 		}
 	}
 }
 
 func fill(to reflect.Value, values map[string]reflect.Value) {
-	for i := range to.NumField() {
-		f, into := to.Type().Field(i), to.Field(i)
+	for i, f := range fieldsOf(to.Type()) {
+		into := to.Field(i)
 		if f.Anonymous && into.Kind() == reflect.Struct {
 			fill(into, values)
 			continue
 		}
-		v, ok := values[strings.ToLower(f.Name)]
+		v, ok := values[f.Name]
 		if !ok || !f.IsExported() || !into.IsZero() {
 			continue
 		}

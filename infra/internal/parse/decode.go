@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 
 	"gopkg.in/yaml.v3"
@@ -55,22 +56,20 @@ func (d *decoder) pointer(path string, n *yaml.Node, into reflect.Value) {
 }
 
 func (d *decoder) structure(path string, n *yaml.Node, into reflect.Value) {
-	fields := map[string]reflect.StructField{}
+	fields := config.Fields(into.Type())
 	var names []string
-	for _, f := range config.Fields(into.Type()) {
-		name := f.Tag.Get("yaml")
-		fields[name], names = f, append(names, name)
+	for _, f := range fields {
+		names = append(names, f.Tag.Get("yaml"))
 	}
 	d.pairs(path, n, func(key, value *yaml.Node) {
 		at := config.JoinPath(path, key.Value)
-		f, ok := fields[key.Value]
-		switch {
-		case !ok:
+		switch i := slices.Index(names, key.Value); {
+		case i < 0:
 			d.problems.Add(at, "unknown key; %s", knownKeys(key.Value, names))
-		case f.Tag.Get("number") == "text": // accept numbers as text, because quoting would not fix an invalid value
-			d.setting(at, value, into.FieldByIndex(f.Index))
+		case fields[i].Tag.Get("number") == "text": // accept numbers as text, because quoting would not fix an invalid value
+			d.setting(at, value, into.FieldByIndex(fields[i].Index))
 		default:
-			d.value(at, value, into.FieldByIndex(f.Index))
+			d.value(at, value, into.FieldByIndex(fields[i].Index))
 		}
 	})
 }

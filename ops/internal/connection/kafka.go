@@ -244,7 +244,7 @@ func (s *Session) tlsConfig() *tls.Config {
 	return &tls.Config{
 		RootCAs: roots, MinVersion: tls.VersionTLS12, ClientSessionCache: tls.NewLRUClientSessionCache(0),
 		GetClientCertificate: func(info *tls.CertificateRequestInfo) (*tls.Certificate, error) {
-			id, err := operator.Identity(info.Context())
+			id, err := operator.Identity(cmp.Or(info.Context(), s.ctx)) // a [login.Resumer] has no handshake context
 			return &id.Certificate, err
 		},
 	}

@@ -101,11 +101,14 @@ func (p Project) mirrorDir() string     { return filepath.Join(p.Root, workDir, 
 
 // storeAt returns the stack's state storage in the given backend.
 func (p Project) storeAt(backend, stack string, notify func(string)) statestore.Store {
+	s := p.locationAt(backend, stack)
+	s.CLI, s.Runs, s.Notify = p.cli(backend, notify), p.Runs(stack), notify
+	return statestore.At(s)
+}
+
+func (p Project) locationAt(backend, stack string) statestore.Stack {
 	dir := p.dirAt(backend)
-	return statestore.At(statestore.Stack{
-		Name: stack, Project: p.name(), URL: backend, Dir: cmp.Or(dir, p.mirrorDir()), Remote: dir == "", Shared: dir != "" && dir != p.localStateDir(),
-		CLI: p.cli(backend, notify), Runs: p.Runs(stack), Notify: notify,
-	})
+	return statestore.Stack{Name: stack, Project: p.name(), URL: backend, Dir: cmp.Or(dir, p.mirrorDir()), Remote: dir == "", Shared: dir != "" && dir != p.localStateDir()}
 }
 
 // dirAt returns the directory of a file backend, or "" for a remote backend.

@@ -182,7 +182,7 @@ func (p Project) home() string { return filepath.Join(p.Root, workDir, "pulumi")
 
 // StateFile returns the path of a stack's state, or of its local copy. See [Project.BackendURL].
 func (p Project) StateFile(stack string) string {
-	return p.storeAt(p.BackendURL(stack), stack, nil).StateFile()
+	return p.locationAt(p.BackendURL(stack), stack).StateFile()
 }
 
 // State returns the selected cluster's part of a stack's state. Read errors are ignored, because the engine reports

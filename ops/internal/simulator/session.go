@@ -7,10 +7,12 @@ package simulator
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"log/slog"
 	"os"
 	"os/signal"
+	"runtime"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -116,6 +118,9 @@ func (s *session) logEvents() {
 // setUp changes the process's globals once.
 var setUp = sync.OnceFunc(func() {
 	slog.SetDefault(slog.New(logHandler{}))
+	if flag.Lookup("test.memprofile").Value.String() == "" {
+		runtime.MemProfileRate = 0 // a test binary samples its allocations by default
+	}
 	debug.SetGCPercent(800)                                             // the live heap is small
 	metrics.UseNilMetrics = true                                        // sarama's meters would start a goroutine that outlives its bubble
 	_, stop := signal.NotifyContext(context.Background(), os.Interrupt) // so would the first prompt

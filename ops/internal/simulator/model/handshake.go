@@ -25,6 +25,8 @@ func accept(conn net.Conn, s *stores, clientAuth string) (secured net.Conn, prin
 type credentials struct {
 	server                        *stores
 	clientAuth, host, certificate string
+	// ownCheck is true if the client verifies the server itself, instead of crypto/tls.
+	ownCheck bool
 }
 
 // handshake is the result of a successful handshake by a client that trusts roots.
@@ -39,16 +41,20 @@ var handshakes = newCache[credentials, *handshake]()
 var _ login.Resumer = (*link)(nil)
 
 // Resume continues in plaintext if a real handshake with the same credentials and trust stores has succeeded. Otherwise the
-// client performs its own, and so gets the real error. A client with a session cache resumes with tickets instead.
+// client performs its own, and so gets the real error.
 func (l *link) Resume(client *tls.Config) bool {
-	if l.call.node == nil || !l.call.node.usesTLS(l.call.listener.name) || client.GetClientCertificate == nil || client.ClientSessionCache != nil {
+	if l.call.node == nil || !l.call.node.usesTLS(l.call.listener.name) || client.GetClientCertificate == nil {
 		return false
 	}
-	own, err := client.GetClientCertificate(&tls.CertificateRequestInfo{})
-	if err != nil {
-		return false
+	key := credentials{server: l.stores, clientAuth: l.clientAuth(), host: client.ServerName, ownCheck: client.InsecureSkipVerify}
+	if key.clientAuth == "required" || key.clientAuth == "requested" {
+		own, err := client.GetClientCertificate(&tls.CertificateRequestInfo{})
+		if err != nil {
+			return false
+		}
+		key.certificate = string(own.Certificate[0])
 	}
-	known := handshakes.get(credentials{l.stores, l.clientAuth(), client.ServerName, string(own.Certificate[0])}, func() *handshake {
+	known := handshakes.get(key, func() *handshake {
 		theirs, ours := remotetest.Pipe(l.call.listener.address())
 		defer ours.Close()
 		verified := make(chan error)
