@@ -41,9 +41,7 @@ var startHint = regexp.MustCompile("`ops exec (m[0-9]+)? ?--root -- systemctl st
 var remedies = []remedy{
 	edit("revert kafka.tls and kafka.security", func(f *stackFile, _ stackFile) { f.tls, f.security = true, true }),
 	edit("revert kafka.security", func(f *stackFile, _ stackFile) { f.security = !f.security }),
-	edit("keep the machines? in the stack file until", func(f *stackFile, applied stackFile) {
-		f.brokers = slices.Compact(slices.Sorted(slices.Values(slices.Concat(f.brokers, applied.brokers))))
-	}),
+	{regexp.MustCompile("keep the machines? in the stack file until"), (*session).keepBrokers},
 	{regexp.MustCompile("revert (the newer of the two changes|this change)"), func(s *session, match []string) []string {
 		s.log("(the operator follows %q)", match[0])
 		s.undoEdits()
@@ -107,6 +105,20 @@ func (s *session) giveLeader([]string) []string {
 }
 
 var startFirst = regexp.MustCompile("start (the other|any stopped) brokers[^\n]*`ops topic elect --unclean")
+
+var refusedRemoval = regexp.MustCompile("cannot remove broker ([0-9]+) on")
+
+// keepBrokers declares the removed brokers again, including one that only an unfinished update has added.
+func (s *session) keepBrokers(match []string) []string {
+	s.log("(the operator follows %q)", match[0])
+	brokers := slices.Concat(s.file.brokers, s.applied.brokers)
+	for _, refused := range refusedRemoval.FindAllStringSubmatch(s.last.message, -1) {
+		id, _ := strconv.Atoi(refused[1])
+		brokers = append(brokers, id)
+	}
+	s.file.brokers = slices.Compact(slices.Sorted(slices.Values(brokers)))
+	return []string{"up"}
+}
 
 // keepMachine declares a removed broker again. If its machine is lost, the next run of ops up leads to its replacement.
 func (s *session) keepMachine(match []string) []string {

@@ -176,6 +176,7 @@ var regressions = map[string]string{
 	"an upgrade that also enables authentication is reverted":             "old:4 security upgrade up@22 revert repair",
 	"a broker is wiped during the reload of its key store":                "old-vault:0 renew@15 wipe:m2 wait repair",
 	"a recovery includes a successor that is no longer declared":          "plain:1 replace:m2 up@20:m1 replace:m5 repair",
+	"a broker that an unfinished update added can be declared again":      "dedicated:14 colocated add up@31 revert balance repair",
 }
 
 func TestRegressions(t *testing.T) {
