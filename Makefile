@@ -139,15 +139,19 @@ stress: setup ## repeat the unit tests that use goroutines or timers while four 
 RELEASED := d5d3e1b4092357e66fb8e2081cfa88a9d05c75db
 PUBLIC   := infra/weir infra/stack ops/testcluster testenv jobs/behavior jobs/popularity/snapshot
 
-# The defaults are a sample that takes about two minutes on two cores. SAMPLE=1 runs every interruption.
+# The defaults are a sample that takes a few minutes on two cores. SAMPLE=1 runs every interruption.
 SAMPLE ?= 100
 SEEDS  ?= 300
 SEED   ?= 1
-SEARCHES := ^Test(Faults|Hazards|Interruptions|Outages|Random)$$
+# The searches, and the simulator's slowest fixed tests. The names are exact, because the target unit skips them in every package.
+SIMULATED := Faults Hazards Interruptions Outages Random Regressions Random_SameSeedGivesSameTrace Rebuild Rebuild_NextRunEndsIt \
+  Repair_ResumesAfterEachKill FullDisk_Interrupted Batches_SixtyBrokersInThreeRacks Batches_QuorumMembersRestartIndividually \
+  Batches_AssignmentChangesWhileTheGateWaits Batches_Procedures
+IN_SIMULATE := ^Test($(subst $() ,|,$(SIMULATED)))$$
 
 simulate: ## interrupt the procedures in the simulator (one in SAMPLE=100 interruptions, SEEDS=300 random scenarios from SEED=1; SCENARIO replays one)
 	go test $(QUICK) -count 1 -timeout 0 -v ./ops/internal/simulator \
-	  $(if $(SCENARIO),-run TestReplay -scenario '$(SCENARIO)',-run '$(SEARCHES)' -sample $(SAMPLE) -seeds $(SEEDS) -first-seed $(SEED))
+	  $(if $(SCENARIO),-run TestReplay -scenario '$(SCENARIO)',-run '$(IN_SIMULATE)' -sample $(SAMPLE) -seeds $(SEEDS) -first-seed $(SEED))
 
 apidiff: ## check that the public packages are compatible with the latest release
 	go build -C .ci/tools/lint -o ../../../bin/apidiff ./apidiff
@@ -165,10 +169,9 @@ test: setup prepare ## run the unit tests, and the end-to-end test of the articl
 	@$(MAKE) --keep-going --jobs=2 unit suite-article
 	@$(call slowest,unit suite-article)
 
-# The target simulate runs a superset of the searches' default sample.
 .PHONY: unit
 unit:
-	$(TEST) -skip '$(IN_SUITES)|$(SEARCHES)' $(UNIT)
+	$(TEST) -skip '$(IN_SUITES)|$(IN_SIMULATE)' $(UNIT)
 
 suites: ## list the end-to-end suites
 	@printf '%s\n' $(SUITES)
