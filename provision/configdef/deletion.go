@@ -24,7 +24,7 @@ const (
 
 // Deletion describes a setting whose change can make Kafka delete data.
 type Deletion struct {
-	// Name is the topic setting, or the broker setting if topics have none.
+	// Name is the topic setting, or the broker setting if it has no topic-level equivalent.
 	Name string
 	// OnBroker lists the broker settings that a topic inherits, in order of precedence.
 	OnBroker []string

@@ -69,7 +69,7 @@ func kindOf(name string) (kind, bool) {
 // Reserved reports whether a name has the prefix with which only Kafka, its plugins and weir create topics.
 func Reserved(name string) bool { return strings.HasPrefix(name, "__") }
 
-// Is reports whether a topic is internal. Its records must not be deleted or mixed with those of another topic.
+// Is reports whether a topic is internal. Its records must not be deleted or mixed with another topic's records.
 func Is(name string) bool {
 	_, known := kindOf(name)
 	return known || Reserved(name)
@@ -91,7 +91,7 @@ func CheckPartitionCount(name string, partitions int32) error {
 	return nil
 }
 
-// CheckCreate returns an error if a new topic could not hold the state that its name stands for.
+// CheckCreate returns an error if a new topic has an internal topic's name, but could not hold its state.
 func CheckCreate(name string, partitions int32, config map[string]string) error {
 	return hint.Wrap(cmp.Or(CheckPolicy(name, config), CheckPartitionCount(name, partitions)), "correct that, or choose another name (%s)", Manual)
 }
