@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"weir/provision/hint"
+	"weir/provision/internal/terminal"
 )
 
 // The Key of an external CA is not a PEM key, but one of these prefixes followed by the path of a key file or
@@ -157,6 +158,7 @@ func signedBy(line string, subject pkix.Name, request *x509.CertificateRequest) 
 	var stdout, stderr bytes.Buffer
 	c := exec.CommandContext(ctx, "sh", "-c", line)
 	c.Stdin, c.Stdout, c.Stderr, c.WaitDelay = strings.NewReader(encode("CERTIFICATE REQUEST", request.Raw)), &stdout, &stderr, time.Second
+	terminal.ShareOrDetach(c)
 	if err := c.Run(); err != nil {
 		return "", fmt.Errorf("the signing command (kafka.tls.sign) failed: %w: %s", err, strings.TrimSpace(stderr.String()))
 	}

@@ -7,10 +7,10 @@ import (
 	"os"
 	"os/exec"
 	"strings"
-	"syscall"
 	"time"
 
 	"weir/provision/hint"
+	"weir/provision/internal/terminal"
 	"weir/provision/remote"
 )
 
@@ -30,14 +30,14 @@ type Hook struct {
 }
 
 // run runs the command with additional environment variables. At the timeout, it kills the command and its children.
+// The command has no terminal, so that it behaves the same under ops, under Pulumi and in a scheduled run.
 func (h Hook) run(ctx context.Context, env []string) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, h.Timeout, fmt.Errorf("timed out after %s", h.Timeout))
 	defer cancel()
 	var output tail
 	c := exec.CommandContext(ctx, "sh", "-c", h.Command)
 	c.Dir, c.Env, c.Stdout, c.Stderr, c.WaitDelay = h.Dir, append(os.Environ(), env...), &output, &output, hookPipeTimeout
-	c.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	c.Cancel = func() error { return syscall.Kill(-c.Process.Pid, syscall.SIGKILL) }
+	terminal.Detach(c)
 	err := c.Run()
 	if err == nil || errors.Is(err, exec.ErrWaitDelay) {
 		return nil

@@ -16,6 +16,7 @@ func TestHook_Run(t *testing.T) {
 		"passes values as variables": {`test "$WEIR_MACHINE" = '$(exit 1); a' && test -e here`, ""},
 		"reports both streams":       {"echo one; echo two >&2; exit 3", "exit status 3: one two"},
 		"reports the end":            {"seq 100000; exit 1", " 99999 100000"},
+		"has its own session":        {`set -- $(cat /proc/$$/stat); test "$6" = $$`, ""},
 		"has no input":               {"read -r line", "exit status 1"},
 	} {
 		t.Run(name, func(t *testing.T) {

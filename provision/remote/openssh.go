@@ -12,6 +12,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"weir/provision/internal/terminal"
 )
 
 const (
@@ -108,6 +110,7 @@ func (o *openssh) run(text []byte, to destination) (settings, error) {
 	// The file and host come from the user, and "--" ends the options.
 	command := exec.CommandContext(ctx, o.program, append(arguments, "--", to.alias)...)
 	command.WaitDelay = time.Second
+	terminal.ShareOrDetach(command) // a "Match exec" command may prompt
 	resolved, err := command.Output()
 	if err != nil {
 		return nil, configError(err, strings.NewReplacer(configPath, o.file))

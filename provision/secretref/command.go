@@ -4,14 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"os/exec"
 	"strings"
-	"syscall"
 	"time"
 
-	"golang.org/x/sys/unix"
-
+	"weir/provision/internal/terminal"
 	"weir/provision/remote"
 	"weir/provision/runlog"
 )
@@ -26,10 +23,7 @@ func (r *Resolver) run(ctx context.Context, dir, line string) ([]byte, error) {
 	stdout, stderr := &limitedBuffer{full: func() { stop(errTooLong) }}, &limitedBuffer{full: func() {}}
 	c := exec.CommandContext(ctx, "sh", "-c", line)
 	c.Dir, c.Stdout, c.Stderr, c.WaitDelay = dir, stdout, stderr, pipeTimeout
-	if !inForeground() { // otherwise the command must stay in this process group, so that it can prompt at the terminal
-		c.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-		c.Cancel = func() error { return syscall.Kill(-c.Process.Pid, syscall.SIGKILL) }
-	}
+	terminal.ShareOrDetach(c)
 	err := c.Run()
 	switch {
 	case err == nil, errors.Is(err, exec.ErrWaitDelay):
@@ -45,17 +39,6 @@ func (r *Resolver) run(ctx context.Context, dir, line string) ([]byte, error) {
 		return nil, fmt.Errorf("%w: %s", err, remote.Plain(strings.Join(strings.Fields(text), " ")))
 	}
 	return nil, err
-}
-
-// inForeground reports whether this process may read from its controlling terminal.
-func inForeground() bool {
-	tty, err := os.Open("/dev/tty")
-	if err != nil {
-		return false
-	}
-	defer tty.Close()
-	group, err := unix.IoctlGetInt(int(tty.Fd()), unix.TIOCGPGRP)
-	return err == nil && group == syscall.Getpgrp()
 }
 
 // limitedBuffer keeps one byte more than a secret may have, and calls full when it has them.
