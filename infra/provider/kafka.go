@@ -133,6 +133,8 @@ type KafkaArgs struct {
 	LogLevels map[string]string `pulumi:"logLevels,optional"`
 	// How long a broker may take to shut down before it is killed, in seconds. Defaults to 180.
 	ShutdownTimeoutSeconds *int `pulumi:"shutdownTimeoutSeconds,optional"`
+	// The open file limit of each broker. Defaults to 100000, which is also the minimum.
+	OpenFiles *int `pulumi:"openFiles,optional"`
 	// How many brokers may restart at the same time, if they are in the same rack and share no partition. Defaults to 1.
 	MaxConcurrentRestarts *int `pulumi:"maxConcurrentRestarts,optional"`
 	// How fast a broker may copy the replicas that it has lost: a rate such as 80MiB/s, or auto. Defaults to no limit.

@@ -90,6 +90,8 @@ type Kafka struct {
 	MoreDataDirs pulumi.StringArrayOutput `pulumi:"moreDataDirs"`
 	// Computed: the CA that is being rotated out, which signs for new nodes until the certificates are reissued.
 	OldAuthority CertificatePtrOutput `pulumi:"oldAuthority"`
+	// The open file limit of each broker. Defaults to 100000, which is also the minimum.
+	OpenFiles pulumi.IntPtrOutput `pulumi:"openFiles"`
 	// Settings for the brokers on some machines. Later entries take precedence.
 	Overrides KafkaOverrideArrayOutput `pulumi:"overrides"`
 	// Whether to omit weir's additional defaults, so that the files contain only the settings from the original article and from config.
@@ -253,6 +255,8 @@ type kafkaArgs struct {
 	MoreDataDirs []string `pulumi:"moreDataDirs"`
 	// Computed: the CA that is being rotated out, which signs for new nodes until the certificates are reissued.
 	OldAuthority *Certificate `pulumi:"oldAuthority"`
+	// The open file limit of each broker. Defaults to 100000, which is also the minimum.
+	OpenFiles *int `pulumi:"openFiles"`
 	// Settings for the brokers on some machines. Later entries take precedence.
 	Overrides []KafkaOverride `pulumi:"overrides"`
 	// Whether to omit weir's additional defaults, so that the files contain only the settings from the original article and from config.
@@ -359,6 +363,8 @@ type KafkaArgs struct {
 	MoreDataDirs pulumi.StringArrayInput
 	// Computed: the CA that is being rotated out, which signs for new nodes until the certificates are reissued.
 	OldAuthority CertificatePtrInput
+	// The open file limit of each broker. Defaults to 100000, which is also the minimum.
+	OpenFiles pulumi.IntPtrInput
 	// Settings for the brokers on some machines. Later entries take precedence.
 	Overrides KafkaOverrideArrayInput
 	// Whether to omit weir's additional defaults, so that the files contain only the settings from the original article and from config.
@@ -617,6 +623,11 @@ func (o KafkaOutput) MoreDataDirs() pulumi.StringArrayOutput {
 // Computed: the CA that is being rotated out, which signs for new nodes until the certificates are reissued.
 func (o KafkaOutput) OldAuthority() CertificatePtrOutput {
 	return o.ApplyT(func(v *Kafka) CertificatePtrOutput { return v.OldAuthority }).(CertificatePtrOutput)
+}
+
+// The open file limit of each broker. Defaults to 100000, which is also the minimum.
+func (o KafkaOutput) OpenFiles() pulumi.IntPtrOutput {
+	return o.ApplyT(func(v *Kafka) pulumi.IntPtrOutput { return v.OpenFiles }).(pulumi.IntPtrOutput)
 }
 
 // Settings for the brokers on some machines. Later entries take precedence.

@@ -2501,6 +2501,8 @@ type ClusterKafka struct {
 	MinHealthySeconds *int `pulumi:"minHealthySeconds"`
 	// The metadata mode, `zookeeper` or `kraft`. Kafka 4 supports only `kraft`. Defaults to `zookeeper`.
 	Mode *string `pulumi:"mode"`
+	// The open file limit of each broker, which needs a file descriptor for every log segment and connection. It cannot be lower than the default. Defaults to `100000`.
+	OpenFiles *int `pulumi:"openFiles"`
 	// Gives the brokers on some machines their own heap size, JVM options, log directories or settings. If several entries list a machine, the later ones take precedence. See [Settings per machine](docs/stack-file.md#settings-per-machine).
 	Overrides []ClusterOverride `pulumi:"overrides"`
 	// Omits weir's additional defaults, so that the properties files contain only the settings from the original article and from `config`. All other settings keep Kafka's defaults.
@@ -2600,6 +2602,8 @@ type ClusterKafkaArgs struct {
 	MinHealthySeconds pulumi.IntPtrInput `pulumi:"minHealthySeconds"`
 	// The metadata mode, `zookeeper` or `kraft`. Kafka 4 supports only `kraft`. Defaults to `zookeeper`.
 	Mode pulumi.StringPtrInput `pulumi:"mode"`
+	// The open file limit of each broker, which needs a file descriptor for every log segment and connection. It cannot be lower than the default. Defaults to `100000`.
+	OpenFiles pulumi.IntPtrInput `pulumi:"openFiles"`
 	// Gives the brokers on some machines their own heap size, JVM options, log directories or settings. If several entries list a machine, the later ones take precedence. See [Settings per machine](docs/stack-file.md#settings-per-machine).
 	Overrides ClusterOverrideArrayInput `pulumi:"overrides"`
 	// Omits weir's additional defaults, so that the properties files contain only the settings from the original article and from `config`. All other settings keep Kafka's defaults.
@@ -2843,6 +2847,11 @@ func (o ClusterKafkaOutput) MinHealthySeconds() pulumi.IntPtrOutput {
 // The metadata mode, `zookeeper` or `kraft`. Kafka 4 supports only `kraft`. Defaults to `zookeeper`.
 func (o ClusterKafkaOutput) Mode() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterKafka) *string { return v.Mode }).(pulumi.StringPtrOutput)
+}
+
+// The open file limit of each broker, which needs a file descriptor for every log segment and connection. It cannot be lower than the default. Defaults to `100000`.
+func (o ClusterKafkaOutput) OpenFiles() pulumi.IntPtrOutput {
+	return o.ApplyT(func(v ClusterKafka) *int { return v.OpenFiles }).(pulumi.IntPtrOutput)
 }
 
 // Gives the brokers on some machines their own heap size, JVM options, log directories or settings. If several entries list a machine, the later ones take precedence. See [Settings per machine](docs/stack-file.md#settings-per-machine).
@@ -3212,6 +3221,16 @@ func (o ClusterKafkaPtrOutput) Mode() pulumi.StringPtrOutput {
 		}
 		return v.Mode
 	}).(pulumi.StringPtrOutput)
+}
+
+// The open file limit of each broker, which needs a file descriptor for every log segment and connection. It cannot be lower than the default. Defaults to `100000`.
+func (o ClusterKafkaPtrOutput) OpenFiles() pulumi.IntPtrOutput {
+	return o.ApplyT(func(v *ClusterKafka) *int {
+		if v == nil {
+			return nil
+		}
+		return v.OpenFiles
+	}).(pulumi.IntPtrOutput)
 }
 
 // Gives the brokers on some machines their own heap size, JVM options, log directories or settings. If several entries list a machine, the later ones take precedence. See [Settings per machine](docs/stack-file.md#settings-per-machine).
@@ -4485,7 +4504,7 @@ func (o ClusterOAuthPtrOutput) TokenUrl() pulumi.StringPtrOutput {
 type ClusterOS struct {
 	// The value of `vm.max_map_count`. A broker needs two memory maps per log segment. Defaults to `262144`.
 	MaxMapCount *string `pulumi:"maxMapCount"`
-	// The open file limit for login sessions of a service user, for example to run Kafka's tools. The services get their limits from their systemd units. Defaults to `100000`.
+	// The open file limit for login sessions of a service user, for example to run Kafka's tools. It does not apply to services; for the brokers, set `kafka.openFiles`. Defaults to `100000`.
 	OpenFiles *string `pulumi:"openFiles"`
 	// Lists the `ops preflight` checks to skip because the machines are configured that way on purpose: `storage`, `memory`, `kernel`, `limits`, `clock` or `names`.
 	SkipChecks []string `pulumi:"skipChecks"`
@@ -4510,7 +4529,7 @@ type ClusterOSInput interface {
 type ClusterOSArgs struct {
 	// The value of `vm.max_map_count`. A broker needs two memory maps per log segment. Defaults to `262144`.
 	MaxMapCount pulumi.StringPtrInput `pulumi:"maxMapCount"`
-	// The open file limit for login sessions of a service user, for example to run Kafka's tools. The services get their limits from their systemd units. Defaults to `100000`.
+	// The open file limit for login sessions of a service user, for example to run Kafka's tools. It does not apply to services; for the brokers, set `kafka.openFiles`. Defaults to `100000`.
 	OpenFiles pulumi.StringPtrInput `pulumi:"openFiles"`
 	// Lists the `ops preflight` checks to skip because the machines are configured that way on purpose: `storage`, `memory`, `kernel`, `limits`, `clock` or `names`.
 	SkipChecks pulumi.StringArrayInput `pulumi:"skipChecks"`
@@ -4603,7 +4622,7 @@ func (o ClusterOSOutput) MaxMapCount() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterOS) *string { return v.MaxMapCount }).(pulumi.StringPtrOutput)
 }
 
-// The open file limit for login sessions of a service user, for example to run Kafka's tools. The services get their limits from their systemd units. Defaults to `100000`.
+// The open file limit for login sessions of a service user, for example to run Kafka's tools. It does not apply to services; for the brokers, set `kafka.openFiles`. Defaults to `100000`.
 func (o ClusterOSOutput) OpenFiles() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterOS) *string { return v.OpenFiles }).(pulumi.StringPtrOutput)
 }
@@ -4657,7 +4676,7 @@ func (o ClusterOSPtrOutput) MaxMapCount() pulumi.StringPtrOutput {
 	}).(pulumi.StringPtrOutput)
 }
 
-// The open file limit for login sessions of a service user, for example to run Kafka's tools. The services get their limits from their systemd units. Defaults to `100000`.
+// The open file limit for login sessions of a service user, for example to run Kafka's tools. It does not apply to services; for the brokers, set `kafka.openFiles`. Defaults to `100000`.
 func (o ClusterOSPtrOutput) OpenFiles() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *ClusterOS) *string {
 		if v == nil {

@@ -269,6 +269,7 @@ func (j *evaluator) brokerSettings(brokers []Server, managed, refused func(key s
 		own.Config = j.ownSettings(b, varying, written, defaults)
 		maps.Copy(own.Config, shared)
 		each = append(each, own)
+		k.KeepOpenFiles(b.OpenFiles)
 	}
 	declareBrokers(k, each)
 }

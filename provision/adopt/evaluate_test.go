@@ -63,6 +63,18 @@ func server(pid int, main, file string, ports []int, config string) process.Java
 	}
 }
 
+func TestEvaluate_KeepsHigherOpenFileLimit(t *testing.T) {
+	for limits, want := range map[[3]int]int{{0, 4096, 100_000}: 0, {200_000, 524_288, 4096}: 524_288} {
+		machines := article()
+		for i, m := range machines {
+			m.Servers[0].OpenFiles, m.Servers[1].OpenFiles = 1<<20, limits[i] // ZooKeeper's limit is irrelevant
+		}
+		if f, problems := Evaluate(machines); len(problems) > 0 || f.Kafka.OpenFiles != want {
+			t.Errorf("limits %v: got %d, %v; want %d", limits, f.Kafka.OpenFiles, problems, want)
+		}
+	}
+}
+
 func TestEvaluate_ArticleCluster(t *testing.T) {
 	f, problems := Evaluate(article())
 	if len(problems) > 0 {

@@ -149,6 +149,8 @@ type Kafka struct {
 	DataDirsByMachine map[string][]string `json:"dataDirsByMachine,omitempty"`
 	// DiskReserveBytes is the size of the reserve on each data disk of the brokers and controllers. It is omitted unless it is declared.
 	DiskReserveBytes int64 `json:"diskReserveBytes,omitempty"`
+	// OpenFiles is the open file limit of the brokers. It is omitted unless it is above the default.
+	OpenFiles int `json:"openFiles,omitempty"`
 	// LogLevels holds the declared log levels, by logger.
 	LogLevels map[string]string `json:"logLevels,omitempty"`
 	// Chroot is the ZooKeeper path under which the cluster stores its metadata.

@@ -11,14 +11,9 @@ import (
 	"weir/provision/systemd"
 )
 
-// Resource requirements and limits of a broker.
-const (
-	// freeBytes is one full log segment of the default size. With less free space, a broker would fail the
-	// first time a busy partition rolls a segment.
-	freeBytes = 1 << 30
-	// OpenFiles is the minimum file descriptor limit that the Kafka documentation recommends.
-	OpenFiles = 100_000
-)
+// freeBytes is one full log segment of the default size. With less free space, a broker would fail the
+// first time a busy partition rolls a segment.
+const freeBytes = 1 << 30
 
 // baseState returns the user, directories, release and requirements of a machine whose first node is n. free is
 // the space that the node needs in each data directory.
@@ -71,7 +66,7 @@ func (s Spec) brokerState(n Node) machine.State {
 			state.Services[0].Watches = append(state.Services[0].Watches, f.Path)
 		}
 	}
-	state.Requires.Reach, state.Requires.Logs = s.reach(n.ID), n.Layout.DataDirs()
+	state.Requires.Reach, state.Requires.Logs, state.Requires.OpenFiles = s.reach(n.ID), n.Layout.DataDirs(), s.brokerOpenFiles()
 	if ports := s.Endpoints().Of(ForExternalClients).Ports(); len(ports) > 0 { // a running broker may be about to open them
 		state.Requires.Ports = map[string][]int{Unit: ports}
 	}
@@ -169,7 +164,7 @@ func (s Spec) unit(n Node, server, logging string) systemd.Service {
 	}
 	s.afterCertificates(&unit)
 	s.loadTokenValidator(&unit)
-	unit.OpenFiles, unit.StopTimeout = OpenFiles, s.shutdownTimeout()
+	unit.OpenFiles, unit.StopTimeout = s.brokerOpenFiles(), s.shutdownTimeout()
 	return unit
 }
 

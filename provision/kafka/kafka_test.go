@@ -136,6 +136,7 @@ func TestValidate_ReportsProblemPaths(t *testing.T) {
 		{"negative hook timeout", func(s *kafka.Spec) { s.HookTimeoutSeconds = -1 }, []string{"hookTimeoutSeconds"}},
 		{"blank hook", func(s *kafka.Spec) { s.AfterRestart = " " }, []string{"afterRestart"}},
 		{"negative restart limit", func(s *kafka.Spec) { s.MaxConcurrentRestarts = -1 }, []string{"maxConcurrentRestarts"}},
+		{"open file limit below the default", func(s *kafka.Spec) { s.OpenFiles = 65536 }, []string{"openFiles"}},
 		{"shutdown timeout in minutes", func(s *kafka.Spec) { s.ShutdownTimeoutSeconds = 10 }, []string{"shutdownTimeoutSeconds"}},
 		{"old generation too small", func(s *kafka.Spec) { s.Heap, s.JVMOptions = "180m", "-XX:+UseSerialGC" }, []string{"heap"}},
 		{"a small heap with smaller buffers", func(s *kafka.Spec) {

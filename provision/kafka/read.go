@@ -40,6 +40,7 @@ func Read(texts map[string]string, version, address string) (s Spec, err error) 
 	}
 	s.Heap, s.JVMOptions = unit.JVMSettings()
 	s.readShutdownTimeout(unit.StopTimeout)
+	s.KeepOpenFiles(unit.OpenFiles)
 	s.Layout = layout.Layout{User: unit.User, ConfigDir: path.Dir(file)}.On(strings.Split(lines["log.dirs"], ",")...)
 	s.DiskReserve = strings.TrimSpace(texts[s.Layout.ConfigDir+"/"+reserveSizeFile])
 	s.Plain = !strings.HasPrefix(texts[file], "#")

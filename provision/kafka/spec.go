@@ -79,6 +79,8 @@ type Spec struct {
 	LogLevels map[string]string
 	// ShutdownTimeoutSeconds is how long a broker may take to stop before it is killed. The default is 180.
 	ShutdownTimeoutSeconds int
+	// OpenFiles is the open file limit of a broker. The default and the minimum is [OpenFiles].
+	OpenFiles int
 	// MaxConcurrentRestarts is how many brokers may restart together. The default is 1. No file on a machine depends on it.
 	MaxConcurrentRestarts int
 	// RebuildThrottle limits how fast a broker copies the replicas that it has lost: [AutoThrottle], or a rate such as

@@ -49,6 +49,7 @@ func Validate(s Spec) problem.List {
 	validatePluginClients(s, &p)
 	validateLogLevels(s, &p)
 	validateShutdownTimeout(s, &p)
+	validateOpenFiles(s, &p)
 	validateDiskReserve(s, &p)
 	if s.MaxConcurrentRestarts < 0 {
 		p.Add("maxConcurrentRestarts", "invalid value %d: must be at least 1", s.MaxConcurrentRestarts)

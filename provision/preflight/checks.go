@@ -182,7 +182,7 @@ func checkLimits(s observation, r *Result) {
 	case is > 0 && is < want && s.observed.Facts.Container:
 		r.note(s, "the container limits services to %d open files; %d are recommended", is, want)
 	case is > 0 && is < want:
-		r.advise(s, fmt.Sprintf("services are limited to %d open files", is), fmt.Sprintf("%d", want), "raise fs.nr_open: sysctl -w fs.nr_open=1048576")
+		r.advise(s, fmt.Sprintf("services are limited to %d open files", is), fmt.Sprintf("%d", want), fmt.Sprintf("raise fs.nr_open: sysctl -w fs.nr_open=%d", max(want, 1<<20)))
 	case want > 0:
 		r.note(s, "%d open files required, %d allowed", want, is)
 	}

@@ -73,6 +73,7 @@ func read(pid int, facts map[string]string) (Java, error) {
 	j.Options, classPath, j.Main, j.Args = parseCommandLine(strings.Split(strings.TrimSuffix(facts["command"], "\x00"), "\x00"))
 	j.Options = withEnvironment(j.Options, facts["environment"])
 	j.ConfigModified, j.JAASModified = modifiedSince(j.Started, facts["configmodified"]), modifiedSince(j.Started, facts["jaasmodified"])
+	j.OpenFiles, _ = strconv.Atoi(line("openfiles")) // stays 0 if the limit is unreadable
 	j.Truncated = max(len(j.Config), len(j.JAAS)) > maxConfig
 	if setting := strings.FieldsFunc(facts["jaasoverride"], func(c rune) bool { return c <= ' ' || c == '=' || c == ':' }); len(setting) > 0 {
 		j.JAASOverride = setting[0]

@@ -40,6 +40,8 @@ type Java struct {
 	Jars []string
 	// Ports is the sorted list of TCP ports that the process listens on.
 	Ports []int
+	// OpenFiles is the soft limit on open files, or 0 if it is unknown.
+	OpenFiles int
 	// Unit is the systemd unit that started the process and would restart it. It is empty for a process started
 	// from a login session.
 	Unit string

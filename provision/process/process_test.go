@@ -148,14 +148,14 @@ func TestScript_ReportsServerDetails(t *testing.T) {
 		t.Fatalf("got %d servers, want the one", len(servers))
 	}
 	got := servers[0]
-	if got.Started == 0 || got.User == "" {
-		t.Errorf("start time %d and user %q must be known", got.Started, got.User)
+	if got.Started == 0 || got.User == "" || got.OpenFiles == 0 {
+		t.Errorf("start time %d, user %q and open file limit %d must be known", got.Started, got.User, got.OpenFiles)
 	}
 	want := process.Java{
 		PID: s.pid, Started: got.Started, User: got.User, Program: filepath.Join(s.dir, "java"), Dir: s.dir,
 		Options: []string{"-Xmx256m", "-Da=b c"}, Main: main, Args: []string{"server.properties", "--override", "a=b\n c"},
 		Jars:  []string{filepath.Join(s.dir, "kafka_2.13-3.9.2.jar"), "/opt/it's a $(class)/zookeeper-3.8.4.jar"},
-		Ports: []int{s.port}, Unit: got.Unit, UsersUnit: got.UsersUnit, Config: "broker.id=1\n",
+		Ports: []int{s.port}, OpenFiles: got.OpenFiles, Unit: got.Unit, UsersUnit: got.UsersUnit, Config: "broker.id=1\n",
 	}
 	if strings.Compare(want.Jars[0], want.Jars[1]) > 0 {
 		want.Jars[0], want.Jars[1] = want.Jars[1], want.Jars[0]

@@ -79,6 +79,7 @@ java_servers() { # CLASS...
     look find "/proc/$pid/fd" -lname 'socket:*' -printf '%l\n' | tr -dc '0-9\n' |
       awk -v listening="$listening" 'BEGIN { n = split(listening, f, " "); for (i = 1; i < n; i += 2) port[f[i]] = f[i+1] }
         $1 in port { print port[$1] }' | sort -u | fact ports 4096
+    sed -n 's/^Max open files *\([0-9]*\).*/\1/p' "/proc/$pid/limits" 2>/dev/null | fact openfiles 32
     kept "$pid" | fact keeper 1024
     group=$(grep -E '^(0:|[0-9]+:name=systemd):' "/proc/$pid/cgroup" | grep -m1 '\.service')
     if [ -n "$group" ]; then

@@ -193,7 +193,7 @@ func (j Java) Wanted() bool { return j.Install == nil || *j.Install }
 // settings are not applied in containers, which share the host's kernel.
 type OS struct {
 	// OpenFiles is the open file limit for login sessions of a service user, for example to run Kafka's tools.
-	// The services get their limits from their systemd units. Defaults to `100000`.
+	// It does not apply to services; for the brokers, set `kafka.openFiles`. Defaults to `100000`.
 	OpenFiles Tunable `yaml:"openFiles"`
 	// MaxMapCount is the value of `vm.max_map_count`. A broker needs two memory maps per log segment.
 	// Defaults to `262144`.
@@ -341,6 +341,9 @@ type Kafka struct {
 	// ShutdownTimeoutSeconds is how long a broker may take to shut down. After that, it is killed, and has to recover
 	// its logs when it starts. Defaults to `180`.
 	ShutdownTimeoutSeconds int `yaml:"shutdownTimeoutSeconds" json:",omitempty"`
+	// OpenFiles is the open file limit of each broker, which needs a file descriptor for every log segment and connection.
+	// It cannot be lower than the default. Defaults to `100000`.
+	OpenFiles int `yaml:"openFiles" json:",omitempty"`
 	// MaxConcurrentRestarts is how many brokers may restart at the same time, if they are in the same rack and share
 	// no partition. See [Restart in batches](../changes.md#restart-in-batches). Defaults to `1`.
 	MaxConcurrentRestarts int `yaml:"maxConcurrentRestarts" json:",omitempty"`

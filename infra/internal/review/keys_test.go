@@ -17,7 +17,7 @@ var classes = map[string][]string{
 	"harmless": {
 		"Config: include", "Machine: architecture rack", "Java: install", "OS: openFiles maxMapCount swappiness transparentHugePages",
 		"ZooKeeper: tickTime initLimit syncLimit heap",
-		"Kafka: heap controllerHeap overrides logLevels shutdownTimeoutSeconds maxConcurrentRestarts rebuildThrottle receipt balance balanceTraffic diskReserve", "Override: machines heap",
+		"Kafka: heap controllerHeap overrides logLevels openFiles shutdownTimeoutSeconds maxConcurrentRestarts rebuildThrottle receipt balance balanceTraffic diskReserve", "Override: machines heap",
 		"Kafka: minHealthySeconds hookTimeoutSeconds",
 		"HDFS: nameNodeHeap dataNodeHeap", "Spark: master workers cores memory", "Connect: machines heap", "Connector: tasks", "Mirror: tasks",
 		"Backup: interval", "Monitoring: interval watchdog alerts", "Topic: needsAllReplicas", "Job: interval cores memory driverMemory",

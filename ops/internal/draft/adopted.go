@@ -177,6 +177,7 @@ func (a Adopted) brokers(l *lines) error {
 		}
 	}
 	err = cmp.Or(l.text("bind", k.Brokers[0].Bind), l.text("chroot", k.Chroot), l.text("heap", k.Heap), l.text("jvmOptions", k.JVMOptions))
+	l.number("openFiles", k.OpenFiles, kafka.OpenFiles)
 	if a.Archive != "" && err == nil {
 		var archive string
 		archive, err = scalar(a.Archive)

@@ -11,7 +11,7 @@ import (
 
 func TestAdopted_OverridesAndVotersRoundTrip(t *testing.T) {
 	k := kafka.Spec{
-		Version: kafka.Newest, Mode: kafka.KRaft, Brokers: []kafka.Broker{{Machine: "a", ID: 1}, {Machine: "no", ID: 2}, {Machine: "c", ID: 3}}, Voters: []string{"no"},
+		Version: kafka.Newest, Mode: kafka.KRaft, Brokers: []kafka.Broker{{Machine: "a", ID: 1}, {Machine: "no", ID: 2}, {Machine: "c", ID: 3}}, Voters: []string{"no"}, OpenFiles: 524_288,
 		Overrides: []kafka.Override{
 			{Machines: []string{"a", "no"}, Heap: "2g", JVMOptions: "-XX:+UseZGC -Dx=y", DataDirs: []string{"/disk1/kafka"}, Config: map[string]string{"num.io.threads": "16"}},
 			{Machines: []string{"c"}, Heap: "1g"},
@@ -29,7 +29,7 @@ func TestAdopted_OverridesAndVotersRoundTrip(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v\n%s", err, sections)
 	}
-	if got := c.KafkaSpec(); !reflect.DeepEqual(got.Overrides, k.Overrides) || !reflect.DeepEqual(got.Voters, k.Voters) {
-		t.Errorf("got %+v and the voters %q from\n%s", got.Overrides, got.Voters, sections)
+	if got := c.KafkaSpec(); !reflect.DeepEqual(got.Overrides, k.Overrides) || !reflect.DeepEqual(got.Voters, k.Voters) || got.OpenFiles != k.OpenFiles {
+		t.Errorf("got %+v, the voters %q and %d open files from\n%s", got.Overrides, got.Voters, got.OpenFiles, sections)
 	}
 }

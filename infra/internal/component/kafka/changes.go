@@ -65,5 +65,5 @@ func (Component) Changes() config.Changes {
 			"Kafka.version", "Kafka.port", "Kafka.user", "Kafka.configDir").
 		WithRisk(config.Harmless, "Kafka.heap", "Kafka.controllerHeap", "Kafka.overrides", "Override.machines", "Override.heap", "Kafka.logLevels",
 			"Kafka.shutdownTimeoutSeconds", "Kafka.maxConcurrentRestarts", "Kafka.rebuildThrottle", "Kafka.receipt", "Kafka.balance", "Kafka.balanceTraffic", "Kafka.diskReserve",
-			"Kafka.minHealthySeconds", "Kafka.hookTimeoutSeconds")
+			"Kafka.minHealthySeconds", "Kafka.hookTimeoutSeconds", "Kafka.openFiles")
 }

@@ -91,6 +91,9 @@ func Inventory(c config.Config) *inventory.Kafka {
 	if spec.MaxConcurrentRestarts > 1 {
 		inv.MaxConcurrentRestarts = spec.MaxConcurrentRestarts
 	}
+	if spec.OpenFiles > kafka.OpenFiles {
+		inv.OpenFiles = spec.OpenFiles
+	}
 	inv.DiskReserveBytes = spec.ReserveBytes()
 	inv.MinHealthySeconds, inv.BeforeRestart, inv.AfterRestart = spec.MinHealthySeconds, spec.BeforeRestart, spec.AfterRestart
 	if spec.BeforeRestart+spec.AfterRestart != "" {

@@ -25,8 +25,8 @@ const (
 // openFiles holds the open file limit that each component's unit should have.
 var openFiles = map[string]int64{inventory.ZooKeeperService: zookeeper.OpenFiles, inventory.KafkaService: kafka.OpenFiles, inventory.ControllerService: kafka.OpenFiles}
 
-// checkLimits passes if each running process has a sufficient open file limit (100,000, or 16,384 for
-// ZooKeeper, or less if the container engine enforces a lower limit) and uses at most 80% of that limit and of
+// checkLimits passes if each running process has a sufficient open file limit (`kafka.openFiles` for a broker, 100,000 for a
+// controller, 16,384 for ZooKeeper, or less if the container engine enforces a lower limit) and uses at most 80% of that limit and of
 // vm.max_map_count.
 func checkLimits(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("querying process resource limits")
@@ -59,16 +59,21 @@ func (c *checker) evalLimits(s status.Machine, u status.Service) (f []report.Fin
 	add := func(found, expected, command string) {
 		f = append(f, report.Finding{Machine: s.Name, Found: u.Unit + found, Expected: expected, Next: command})
 	}
-	// A container engine may enforce a lower limit than the unit requests.
-	want := status.MinKnown(openFiles[u.Component], s.Files)
+	want, onExhaustion := openFiles[u.Component], report.LogOf(c.machine(s.Name), u.Unit)
+	if u.Component == inventory.KafkaService {
+		want = max(want, int64(c.cluster.Kafka.OpenFiles))
+		if want < s.Files {
+			onExhaustion = "raise kafka.openFiles, and run " + report.Up
+		}
+	}
+	want = status.MinKnown(want, s.Files) // a container engine may enforce a lower limit than the unit requests
 	p := u.Process
 	switch {
 	case p.Limit < want:
 		add(fmt.Sprintf(" has an open file limit of %d", p.Limit), fmt.Sprintf("at least %d", want),
 			report.SSHTo(c.machine(s.Name), "systemctl cat "+u.Unit))
 	case p.Files*100 > p.Limit*maxUsagePercent:
-		add(fmt.Sprintf(" uses %d of %d file descriptors", p.Files, p.Limit), fmt.Sprintf("at most %d%% of the open file limit", maxUsagePercent),
-			report.LogOf(c.machine(s.Name), u.Unit))
+		add(fmt.Sprintf(" uses %d of %d file descriptors", p.Files, p.Limit), fmt.Sprintf("at most %d%% of the open file limit", maxUsagePercent), onExhaustion)
 	}
 	if s.Maps > 0 && p.Maps*100 > s.Maps*maxUsagePercent {
 		add(fmt.Sprintf(" uses %d of %d memory maps", p.Maps, s.Maps), fmt.Sprintf("at most %d%% of vm.max_map_count", maxUsagePercent),
