@@ -120,6 +120,7 @@ func (a commands) diagnoseCluster(ctx context.Context, r *doctor.Report, s *conn
 	r.Services(found, changing)
 	r.Partitions(found)
 	r.Maintenance(found.Kafka)
+	r.Java(found.Machines)
 	found.AddFacts(&facts)
 	facts.Roll = <-roll
 	r.Unfinished(procedure.Observe(facts))

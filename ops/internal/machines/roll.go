@@ -71,18 +71,15 @@ rolling reboot began are skipped. Only machines that run nothing but a broker re
   ops roll --reason "new kernel" --yes
   ops roll --only weir-2
   ops roll --only 3004,3005,3006   # dedicated controllers
-  ops roll --if-required --yes     # only nodes that need a restart after a certificate renewal
+  ops roll --if-required --yes     # only nodes that need a restart after a Java update or a certificate renewal
   ops roll --reboot --if-required  # only machines that need a reboot after updates`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			if names := instead.Names(); len(names) > 0 {
 				f.Component = names[0] // the flags are mutually exclusive
 			}
-			if f.IfRequired && (f.Component != "" || f.ZooKeeper) {
-				return exit.Usage(errors.New("--if-required applies only to brokers, controllers and --reboot"))
-			}
-			if f.outage && (!f.IfRequired || f.Reboot || f.dry || len(f.Only) > 0) {
-				return exit.Usage(errors.New("--yes-outage requires --if-required, and excludes --reboot, --only and --dry-run"))
+			if f.outage && (!f.IfRequired || f.Reboot || f.Component != "" || f.dry || len(f.Only) > 0) {
+				return exit.Usage(errors.New("--yes-outage requires --if-required, and excludes --reboot, --only, --dry-run and other components"))
 			}
 			return a.roll(c.Context(), f)
 		},
@@ -99,7 +96,7 @@ rolling reboot began are skipped. Only machines that run nothing but a broker re
 		exclusive = append(exclusive, one.Name)
 	}
 	flags.BoolVar(&f.Reboot, "reboot", false, "reboot the machines instead of restarting services")
-	flags.BoolVar(&f.IfRequired, "if-required", false, "only brokers and controllers that must load a renewed certificate or trust store; with --reboot, only machines that are not running their newest installed kernel, or for which /run/reboot-required or needs-restarting requests a reboot")
+	flags.BoolVar(&f.IfRequired, "if-required", false, "only servers whose JVM an update has replaced, and brokers and controllers that must load a renewed certificate or trust store; with --reboot, only machines that are not running their newest installed kernel, or for which /run/reboot-required or needs-restarting requests a reboot")
 	for _, other := range []string{"zookeeper", "controllers"} {
 		c.MarkFlagsMutuallyExclusive(slices.Concat(exclusive, []string{"reboot", other})...)
 	}
@@ -183,7 +180,7 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 	// The plan shows which rolling restart is resumed.
 	unfinished.Unfinished = slices.DeleteFunc(unfinished.Unfinished, func(u procedure.Unfinished) bool { return u.Kind == procedure.RollingRestart })
 	a.NoteUnfinished(unfinished)
-	if f.IfRequired && !f.Reboot && !f.dry && len(f.Only) == 0 {
+	if f.IfRequired && !f.Reboot && brokers != nil && !f.dry && len(f.Only) == 0 {
 		if plan, needed := roll.PlanOutage(ctx, s, brokers); needed {
 			if err := cmp.Or(unfinished.Check(procedure.RollingRestart), a.CheckNoRun(), confirmOutage(plan, f)); err != nil {
 				return err

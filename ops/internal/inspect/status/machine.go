@@ -100,10 +100,15 @@ type Process struct {
 	State              string
 	User               int64
 	Limit, Files, Maps int64
+	// JavaReplaced is true if the process has mapped a JVM file that is no longer on disk. It is unknown if Maps is 0.
+	JavaReplaced bool
 }
 
 // Running reports whether the unit is active and has a process.
 func (s Service) Running() bool { return s.Active == "active" && s.Sub == "running" && s.PID > 0 }
+
+// JavaReplaced reports whether the service runs a JVM that an update has replaced.
+func (s Service) JavaReplaced() bool { return s.Process != nil && s.Process.JavaReplaced }
 
 // Frozen reports whether the process is suspended. systemd still reports its unit as running.
 func (s Service) Frozen() bool { return s.CgroupFrozen || s.Process != nil && s.Process.State == "T" }

@@ -54,6 +54,8 @@ func (q probe) parse(output *reply.Recorder, m *Machine) error {
 			properties[key] = value
 		case kind == "process" && len(f) == 7:
 			m.setProcess(f)
+		case kind == "replaced":
+			m.setJavaReplaced(count(rest))
 		case kind == "disk" && len(f) == 9:
 			m.addDisk(q, f)
 		case kind == "installed":
@@ -125,6 +127,14 @@ func (m *Machine) setProcess(f []string) {
 				s.KafkaVersion = versionPattern.FindString(f[6])
 				m.KafkaVersion = cmp.Or(m.KafkaVersion, s.KafkaVersion)
 			}
+		}
+	}
+}
+
+func (m *Machine) setJavaReplaced(pid int64) {
+	for _, s := range m.Services {
+		if s.Process != nil && int64(s.PID) == pid {
+			s.Process.JavaReplaced = true
 		}
 	}
 }

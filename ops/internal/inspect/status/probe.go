@@ -118,11 +118,15 @@ nofile() { sed -n 's/^Max open files  *\([0-9a-z]*\)  *\([0-9a-z]*\).*/\'"$2"'/p
 row most "$(cat /proc/sys/fs/nr_open)" "$(nofile 1 2)" "$(cat /proc/sys/vm/max_map_count)"
 awk 'FNR > 1 && $4 == "0A" { n = split($2, a, ":"); print "listens\t" a[n] }' /proc/net/tcp /proc/net/tcp6 2>/dev/null | sort -u
 for f in /etc/systemd/system/weir-job-*.service; do if [ -e "$f" ]; then row job "${f##*/}"; fi; done
+maps() { # in a container, only the process's own user can read them
+  cat "/proc/$1/maps" || setpriv --reuid="$(stat -c %u "/proc/$1")" --regid="$(stat -c %g "/proc/$1")" --clear-groups -- cat "/proc/$1/maps"
+}
 process() {
   [ -d "/proc/$1" ] || return
+  set -- "$1" $(maps "$1" | awk '/ \(deleted\)$/ && /\/(bin\/java|libjvm\.so|lib\/modules)[^\/]*$/ { n++ } END { print NR, n + 0 }')
   row process "$1" "$(sed 's/.*) //; s/ .*//' "/proc/$1/stat")" "$(stat -c %u "/proc/$1")" "$(nofile "$1" 1)" \
-    "$(ls "/proc/$1/fd" | wc -l)" "$(wc -l <"/proc/$1/maps")" \
-    "$(running_version "$1")"
+    "$(ls "/proc/$1/fd" | wc -l)" "$2" "$(running_version "$1")"
+  if [ "$3" -gt 0 ]; then row replaced "$1"; fi
 }
 ` + kafka.VersionFunctions + `disk() {
   at=$3

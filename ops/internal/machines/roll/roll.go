@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"weir/ops/internal/connection"
-	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/machines/roll/record"
 	"weir/provision/fleet"
 	"weir/provision/hint"
@@ -37,7 +36,7 @@ type Options struct {
 	Component string
 	// Reboot reboots whole machines, with all of their servers.
 	Reboot bool
-	// IfRequired skips the nodes that have no certificate to load, or the machines whose updates do not require a reboot.
+	// IfRequired skips the servers that have no new JVM or certificate to load, or the machines whose updates do not require a reboot.
 	IfRequired bool
 	// Only lists machine names, broker IDs or controller IDs. If empty, all are selected.
 	Only []string
@@ -289,10 +288,9 @@ func (p *Plan) inspect(ctx context.Context, s *connection.Session, part *Part, a
 		if o.Reboot {
 			pending, err = part.skipUnneeded(pending, begun)
 		} else {
-			nodes, errs := status.RaftCertificates(ctx, s)
-			listeners, more := status.TLSListeners(ctx, s, false)
-			pending, err = part.skipCurrent(pending, nodes, listeners), errors.Join(append(errs, more...)...)
-			p.Warnings = slices.Concat(p.Warnings, part.unresolved(nodes), part.unresolvedListeners(listeners))
+			var warnings []string
+			pending, warnings, err = part.selectRequired(ctx, s, pending)
+			p.Warnings = append(p.Warnings, warnings...)
 		}
 		if err != nil {
 			return fmt.Errorf("nothing was restarted: %w", err)

@@ -1,0 +1,36 @@
+package status
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestProbe_DetectsDeletedJVM(t *testing.T) {
+	for name, want := range map[string]bool{"bin/java": true, "bin/exporter": false} {
+		program := filepath.Join(t.TempDir(), name)
+		if out, err := exec.Command("install", "-D", "/bin/sh", program).CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+		// The copy of the shell probes itself, before and after its file is deleted.
+		sh := exec.Command(program, "-c", prelude+`process $$; echo deleted; rm "$0"; process $$`, program)
+		sh.Stderr = os.Stderr
+		out, err := sh.Output()
+		if err != nil {
+			t.Fatal(err)
+		}
+		before, after, _ := strings.Cut(strings.ReplaceAll(string(out), fmt.Sprintf("\t%d", sh.Process.Pid), "\t101"), "deleted\n")
+		for i, rows := range []string{before, after} {
+			var m Machine
+			if err := testProbe.parse(recorded(strings.Replace(healthyOutput, "installed", rows+"installed", 1)), &m); err != nil {
+				t.Fatal(err)
+			}
+			if got := m.Services[0].JavaReplaced(); got != (want && i == 1) {
+				t.Errorf("%s: got %v from\n%s", name, got, rows)
+			}
+		}
+	}
+}
