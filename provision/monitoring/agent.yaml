@@ -5,6 +5,8 @@ lowercaseOutputName: true
 includeObjectNames:
   - kafka.controller:type=ControllerStats,name=UncleanLeaderElectionsPerSec
   - kafka.controller:type=KafkaController,name=*
+  - kafka.log:type=LogCleaner,name=DeadThreadCount
+  - kafka.log:type=LogCleanerManager,name=uncleanable-partitions-count,logDirectory=*
   - kafka.log:type=LogManager,name=OfflineLogDirectoryCount
   - kafka.network:type=RequestMetrics,name=TotalTimeMs,request=FetchConsumer
   - kafka.network:type=RequestMetrics,name=TotalTimeMs,request=Produce
@@ -23,6 +25,11 @@ rules:
   - pattern: 'kafka.(\w+)<type=(\w+), name=(\w+IdlePercent)><>OneMinuteRate'
     name: kafka_$1_$2_$3
     type: GAUGE
+  - pattern: 'kafka.log<type=LogCleanerManager, name=uncleanable-partitions-count, logDirectory="?([^"]+)"?><>Value'
+    name: kafka_log_logcleanermanager_uncleanable_partitions
+    type: GAUGE
+    labels:
+      directory: $1
   - pattern: 'kafka.network<type=RequestMetrics, name=TotalTimeMs, request=(\w+)><>(50|99)thPercentile'
     name: kafka_network_requestmetrics_totaltimems
     type: GAUGE

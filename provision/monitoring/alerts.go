@@ -162,6 +162,12 @@ var otherAlerts = []Alert{
 		Runbook:     "docs/runbooks.md#the-quorum-is-degraded",
 	},
 	{
+		Name: "LogCleanerFailed", Expr: `max by (cluster, instance) (` + deadCleanersMetric + ` > 0 or ` + uncleanableMetric + ` > 0)`, For: 0, Severity: component.Warning,
+		Description: `The log cleaner on {{ $labels.instance }} has died or has marked a partition as uncleanable. The affected partitions grow without limit.`,
+		Next:        "ops doctor",
+		Runbook:     "docs/runbooks.md#the-log-cleaner-has-failed",
+	},
+	{
 		Name: "LagGrows", Expr: `weir_group_lag_seconds > 60 and delta(weir_group_lag_seconds[5m]) > 0`, For: 15 * time.Minute, Severity: component.Warning,
 		Description: "Consumer group {{ $labels.group }} is {{ $value | humanizeDuration }} behind on {{ $labels.topic }} and its lag is growing. Its consumers are stalled or too slow. If the group is no longer used, run `ops group delete {{ $labels.group }}`.",
 		Next:        "ops group describe {{ $labels.group }}",

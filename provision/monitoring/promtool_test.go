@@ -147,6 +147,11 @@ var causes = []cause{
 	{alert: "RaftTrustStoreChanged", series: `weir_raft_truststore_changed{instance="a",unit="u"}`, bad: 1, labels: map[string]string{"instance": "a", "unit": "u"}},
 	{alert: "ReplicasBehind", series: `weir_replicas_behind{instance="a"}`, bad: 7, value: "7", labels: onA},
 	{alert: "QuorumMemberMissing", series: `weir_quorum_member_up{instance="a"}`, good: 1, labels: onA},
+	{alert: "LogCleanerFailed", series: deadCleanersMetric + `{instance="a"}`, bad: 1, labels: onA, others: []series{{uncleanableMetric + `{instance="a",directory="/a"}`, "0x1000"}}},
+	{
+		alert: "LogCleanerFailed", series: uncleanableMetric + `{instance="a",directory="/b"}`, bad: 2, labels: onA,
+		others: []series{{uncleanableMetric + `{instance="a",directory="/a"}`, "0x1000"}, {deadCleanersMetric + `{instance="a"}`, "0x1000"}},
+	},
 	{alert: "LagGrows", series: `weir_group_lag_seconds{group="billing",topic="orders"}`, bad: 70, rises: true, value: "25m 40s", labels: map[string]string{"group": "billing", "topic": "orders"}},
 	{
 		alert: "BrokerBusy", series: `kafka_server_kafkarequesthandlerpool_brokerrequesthandleravgidlepercent{instance="a"}`, good: 0.9, bad: 0.1, labels: onA,

@@ -46,7 +46,7 @@ The traffic of each broker and of the five busiest topics is sampled for half a 
 it is sampled between two polls, which is more accurate for clients that write in bursts.
 
 With --watch, the command keeps running regardless of problems, and the last poll determines the
-exit code. It omits the "listeners" check, which opens many connections.`,
+exit code. It omits the "listeners" and "cleaner" checks, which are too costly to repeat.`,
 		Args: cobra.NoArgs,
 	}
 	format := app.OutputFlag(c)
@@ -128,7 +128,7 @@ const clearScreen = "\x1b[H\x1b[2J"
 func (a commands) watchStatus(ctx context.Context, s *connection.Session, added status.Added, edits []string, interval time.Duration, f app.Format) (last error) {
 	traffic := status.SampleTraffic(ctx, s, status.TrafficSample)
 	for ctx.Err() == nil {
-		found := a.collectStatus(ctx, s, added, verify.Listeners)
+		found := a.collectStatus(ctx, s, added, verify.Listeners, verify.Cleaner)
 		found.Traffic = traffic()
 		if ctx.Err() != nil { // discard the incomplete status
 			break

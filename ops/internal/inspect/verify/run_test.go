@@ -25,7 +25,7 @@ func TestOptions_InvalidReturnUsageError(t *testing.T) {
 		o    Options
 		want string
 	}{
-		{"an unknown check", Options{Only: []string{"everything"}}, `unknown check "everything" (available: machines, zookeeper, brokers, listeners, access, keystores, partitions, topics, console, probe, replicas, groups, hdfs, disk, clock, limits, spark, connect, backup, jobs)`},
+		{"an unknown check", Options{Only: []string{"everything"}}, `unknown check "everything" (available: machines, zookeeper, brokers, listeners, access, keystores, partitions, topics, console, probe, replicas, groups, cleaner, hdfs, disk, clock, limits, spark, connect, backup, jobs)`},
 		{"an unknown check to skip", Options{Skip: []string{"x"}}, `unknown check "x"`},
 		{"all checks excluded", Options{Only: []string{"jobs"}, Skip: []string{"jobs"}}, "exclude all checks"},
 		{"a negative timeout", Options{Timeout: -time.Second}, "-1s"},

@@ -16,6 +16,7 @@ import (
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/inventory"
+	"weir/provision/kafka"
 	"weir/provision/kafka/procedure"
 	"weir/provision/timeout"
 )
@@ -94,6 +95,7 @@ const (
 	ofMachines  declared = "machine"
 	ofZooKeeper declared = "ZooKeeper"
 	ofKafka     declared = "Kafka"
+	ofCleaner   declared = "Kafka newer than 0.8"
 	ofSecurity  declared = "secured Kafka cluster"
 	ofTLS       declared = "TLS listener"
 	ofJobs      declared = "job"
@@ -105,6 +107,8 @@ func (d declared) in(c inventory.Cluster) bool {
 		return c.ZooKeeper != nil
 	case ofKafka:
 		return c.Kafka != nil
+	case ofCleaner:
+		return c.Kafka != nil && has(c, kafka.Compaction)
 	case ofSecurity:
 		return c.Kafka != nil && c.Kafka.Closed()
 	case ofTLS:
@@ -145,6 +149,7 @@ func checks() []check {
 		{"probe", "messages can be produced and consumed through every leader", probeLimit, ofKafka, checkProbe},
 		{"replicas", "end offsets are correct and all replicas match", replicasLimit, ofKafka, checkReplicas},
 		{"groups", "group coordinators commit and return offsets", groupsLimit, ofKafka, checkGroups},
+		{Cleaner, "log cleaners are running and compact every partition", cleanerLimit, ofCleaner, checkCleaner},
 	}
 	resources := []check{
 		{"disk", "disks are writable with enough free space, log directories are online", singleProbeLimit, ofMachines, checkDisk},
