@@ -132,7 +132,7 @@ func (s *Session) Admin(ctx context.Context) (*cluster.Admin, error) {
 	for _, id := range slices.Sorted(maps.Keys(responses)) {
 		alive = append(alive, declared[id])
 	}
-	return cluster.NewAdmin(alive, version.In(kafka.Mode(s.Cluster.Kafka.Mode)), s, nil)
+	return s.newAdmin(alive, version, nil)
 }
 
 // WithBroker connects to the machine's broker at its declared address and calls query. The connection is closed

@@ -23,7 +23,21 @@ func (s *Session) KafkaAdmin(version kafka.Version) (*cluster.Admin, error) {
 	if r := s.Registry(); r != nil {
 		old = r
 	}
-	return cluster.NewAdmin(s.Cluster.Bootstrap(), version.In(kafka.Mode(s.Cluster.Kafka.Mode)), s, old)
+	return s.newAdmin(s.Cluster.Bootstrap(), version, old)
+}
+
+func (s *Session) newAdmin(bootstrap []string, version kafka.Version, old cluster.Registry) (*cluster.Admin, error) {
+	k := s.Cluster.Kafka
+	admin, err := cluster.NewAdmin(bootstrap, version.In(kafka.Mode(k.Mode)), s, old)
+	if err != nil {
+		return nil, err
+	}
+	for _, m := range s.Cluster.Machines {
+		if _, broker := k.Brokers[m.Name]; broker || k.Controllers.Has(m.Name) {
+			admin.Machines().All = append(admin.Machines().All, s.On(m.Name))
+		}
+	}
+	return admin, nil
 }
 
 // Registry returns a ZooKeeper-based client for clusters whose brokers predate the admin protocol, or nil if

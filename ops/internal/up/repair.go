@@ -90,7 +90,7 @@ func (a commands) repair(ctx context.Context, f repairFlags) error {
 	r.stack.FollowUp, r.progress.FollowUp = drive.ThisUp, drive.ThisUp
 	return a.LogEngineRun(ctx, r.stack.Stack, func(logged *drive.Stack) error {
 		r.stack = r.stack.Using(logged)
-		err := runSteps(ctx, r.review, r.refuseUnfinished, r.restore, r.offerTopicRevert, r.warnDeferred, r.checkRenewed, r.cleanUp, r.checkReverted, r.verify, r.checkComplete, r.checkTopicsCompared)
+		err := runSteps(ctx, r.review, r.refuseUnfinished, r.restore, r.clearLeftovers, r.offerTopicRevert, r.warnDeferred, r.checkRenewed, r.cleanUp, r.checkReverted, r.verify, r.checkComplete, r.checkTopicsCompared)
 		if errors.Is(err, drive.ErrOutdated) {
 			return hint.Wrap(err, "run the command again")
 		}

@@ -156,9 +156,14 @@ func (c Clients) controllerSources(declarations []kafka.Declaration) (all []logi
 	return all
 }
 
-func (c Clients) newAdmin(version kafka.Version, brokers []Broker, zookeeper []string, chroot string, changing *login.TransitionDialer, more ...login.Machine) (*cluster.Admin, error) {
+func (c Clients) newAdmin(version kafka.Version, brokers []Broker, zookeeper []string, chroot string, changing *login.TransitionDialer, more ...login.Machine) (admin *cluster.Admin, _ error) {
 	var bootstrap []string
 	var machines []remote.Runner
+	defer func() {
+		if admin != nil {
+			admin.Machines().All = machines
+		}
+	}()
 	for _, b := range brokers {
 		bootstrap, machines = append(bootstrap, b.Address), append(machines, c.Fleet.Pool.On(b.Host))
 	}

@@ -41,6 +41,7 @@ type Admin struct {
 	ensemble  Registry // fallback when no broker responds; may be nil
 	// controllers, if set, lists controller addresses to query instead of the brokers; see ForControllers.
 	controllers []string
+	machines    Machines
 
 	// These coalesce concurrent calls into one request.
 	views        batch[struct{}, View]
@@ -301,8 +302,10 @@ func (a *Admin) CreateAssigned(ctx context.Context, name string, assignment [][]
 	for k, v := range config {
 		detail.ConfigEntries[k] = &v
 	}
-	return a.do(ctx, "creating topic "+name, func(_ sarama.Client, admin sarama.ClusterAdmin) error {
-		return admin.CreateTopic(name, detail, false)
+	return a.createClean(ctx, name, config, func() error {
+		return a.do(ctx, "creating topic "+name, func(_ sarama.Client, admin sarama.ClusterAdmin) error {
+			return admin.CreateTopic(name, detail, false)
+		})
 	})
 }
 

@@ -6,9 +6,11 @@ import (
 	"github.com/IBM/sarama"
 
 	"weir/provision/broker"
+	"weir/provision/kafka/leftover"
 )
 
-// SettingSources holds a broker's settings by their source, in order of precedence. It omits Kafka's defaults.
+// SettingSources holds a broker's settings by their source, in order of precedence. It omits Kafka's defaults, and the
+// values of [leftover.Hold], whose end is not a change of retention.
 type SettingSources struct {
 	// PerBroker and ClusterWide hold the dynamic settings, and File holds the settings that the broker read at startup.
 	PerBroker, ClusterWide, File map[string]string
@@ -22,7 +24,7 @@ func settingSources(b *sarama.Broker, id int32, names []string) (SettingSources,
 	entries, err := broker.SettingsOf(b, broker.OneBroker(id), names...)
 	for _, e := range entries {
 		for _, synonym := range e.Synonyms {
-			if settings, ok := bySource[synonym.Source]; ok {
+			if settings, ok := bySource[synonym.Source]; ok && !leftover.IsHold(synonym.ConfigName, synonym.ConfigValue) {
 				settings[synonym.ConfigName] = synonym.ConfigValue
 			}
 		}

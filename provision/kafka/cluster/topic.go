@@ -129,8 +129,10 @@ func (a *Admin) Create(ctx context.Context, t kafka.Topic) error {
 	if a.registry != nil {
 		return a.registry.Create(ctx, t)
 	}
-	_, err := a.creations.do(ctx, t, a.create)
-	return err
+	return a.createClean(ctx, t.Name, t.Config, func() error {
+		_, err := a.creations.do(ctx, t, a.create)
+		return err
+	})
 }
 
 // create creates several topics in one request.
@@ -211,6 +213,10 @@ func (a *Admin) Delete(ctx context.Context, name string) error {
 	if a.registry != nil {
 		return a.registry.Delete(ctx, name)
 	}
+	return a.deleteClean(ctx, name, func(ctx context.Context) error { return a.delete(ctx, name) })
+}
+
+func (a *Admin) delete(ctx context.Context, name string) error {
 	return a.change(ctx, "deleting topic "+name, func(_ sarama.Client, admin sarama.ClusterAdmin) error {
 		if err := admin.DeleteTopic(name); !errors.Is(err, sarama.ErrUnknownTopicOrPartition) {
 			return err

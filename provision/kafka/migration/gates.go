@@ -171,6 +171,9 @@ func (c combinedGates) Healthy(ctx context.Context) error {
 
 // Prepare formats the empty directories of the controllers and of new KRaft-mode brokers.
 func (c combinedGates) Prepare(ctx context.Context, machines []string) error {
+	if err := c.ClearLeftovers(ctx, machines...); err != nil {
+		return err
+	}
 	c.Rebuilds.Begin(ctx, machines...)
 	if err := c.controllers.Prepare(ctx, machines); err != nil || c.format == nil {
 		return err

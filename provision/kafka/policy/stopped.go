@@ -82,6 +82,9 @@ func (s *Startup) hosts() map[string]remote.Host {
 func (s *Startup) Run(ctx context.Context) error {
 	return s.change.Clients.Fleet.Locked(ctx, s.hosts(), func() error {
 		nodes := s.change.stopped(ctx) // a recovery may have run before the machines were locked
+		if err := s.roll.ClearLeftovers(ctx, slices.Sorted(maps.Keys(s.hosts()))...); err != nil {
+			return err
+		}
 		if err := parallel.Each(nodes, func(n recovery.Node) error { return s.start(ctx, n) }); err != nil {
 			return err
 		}
@@ -110,6 +113,9 @@ func (s *Startup) checkServing(ctx context.Context, nodes []recovery.Node) error
 		s.choose(ctx)
 	}
 	v, err := s.roll.Admin.View(ctx)
+	if err == nil {
+		err = s.roll.Leftovers().AfterStart(ctx)
+	}
 	if err != nil {
 		return err
 	}

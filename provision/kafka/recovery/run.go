@@ -73,7 +73,7 @@ func (r *run) steps() []func(context.Context) error {
 	type steps = []func(context.Context) error
 	restore := steps{r.backUp, r.checkUnchanged, r.stopLost, r.stopSeed, r.checkUnchanged, r.checkStillLost, r.replaceVoters}
 	elect := steps{r.redirectToSeed, r.startSurvivors, r.electSurvivors, r.removeCheckpoints}
-	finish := steps{r.electGivenUp, r.awaitReplicas, r.checkLeaders}
+	finish := steps{r.electGivenUp, r.awaitReplicas, r.clearLeftovers, r.checkLeaders}
 	rejoin := slices.Concat(steps{r.forgetOldVoters, r.startLost, r.addVoters}, finish)
 	switch {
 	case r.Phase == Done:
@@ -118,6 +118,7 @@ func (r *run) stop(ctx context.Context, n *NodeState) error {
 // startSurvivors starts the seed and every survivor that is stopped, and waits until the surviving brokers serve.
 func (r *run) startSurvivors(ctx context.Context) error {
 	nodes := filter(r.Nodes, func(n *NodeState) bool { return !n.Lost || n == r.Seed })
+	r.holdCleanup(ctx, nodes)
 	if err := r.start(ctx, nodes); err != nil {
 		return err
 	}
@@ -138,6 +139,7 @@ func (r *run) startSurvivors(ctx context.Context) error {
 	})
 	if err == nil {
 		r.Step("cluster", "the quorum has a leader")
+		err = r.clearLeftovers(ctx)
 	}
 	return err
 }

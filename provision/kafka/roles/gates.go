@@ -145,7 +145,7 @@ func (g admitGates) Prepare(ctx context.Context, machines []string) error {
 			return err
 		}
 	}
-	return nil
+	return g.ClearLeftovers(ctx, machines...)
 }
 
 // Repair removes former dedicated controllers that lag, because they count toward the majority that a swap needs.

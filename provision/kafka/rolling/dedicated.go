@@ -145,6 +145,7 @@ func (s Dedicated) Admit(context.Context, string) error { return nil }
 
 // Joined adds new controllers to the quorum before others leave it.
 func (s Dedicated) Joined(ctx context.Context) error {
+	_ = s.Leftovers().AfterStart(ctx) // see [Roll.Finish]
 	v, err := s.Quorum.Admin.View(ctx)
 	if err != nil {
 		return err
@@ -157,6 +158,7 @@ func (s Dedicated) Joined(ctx context.Context) error {
 
 // Healthy checks the quorum and then finishes the change to the brokers.
 func (s Dedicated) Healthy(ctx context.Context) error {
+	_ = s.Leftovers().AfterStart(ctx) // see [Roll.Finish]
 	if err := s.Quorum.Healthy(ctx); err != nil {
 		return err
 	}
@@ -246,6 +248,9 @@ func (s Dedicated) inspectStorage(ctx context.Context, starts ...rollout.Start) 
 func (s Dedicated) Prepare(ctx context.Context, machines []string) error {
 	f, brokers, controllers, err := s.inspectStorage(ctx)
 	if err != nil {
+		return err
+	}
+	if err := s.ClearLeftovers(ctx, machines...); err != nil {
 		return err
 	}
 	s.Rebuilds.Begin(ctx, machines...)

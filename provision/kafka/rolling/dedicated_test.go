@@ -103,6 +103,7 @@ func TestDedicated_PrepareFormatsControllersFirst(t *testing.T) {
 			for _, name := range []string{"m1", "m2", "m3", "m4", "m5"} {
 				m := remotetest.New(name)
 				m.On(remotetest.Step("format the data directories"), remotetest.Stdout(""))
+				m.On(remotetest.Step("read the metadata snapshots"), remotetest.Stdout(""))
 				m.On(remotetest.Contains("set -f -- "+own), remotetest.Stdout(c.controllers[name]))
 				m.On(remotetest.Step("inspect the metadata directory"), remotetest.Stdout(c.brokers[name]))
 				machines[name], roll.Disks[name] = m, storage.Disk{Machine: m, Dir: dir, Config: s.ConfigFile()}

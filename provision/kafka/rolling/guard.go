@@ -226,10 +226,14 @@ func (r Roll) Admit(ctx context.Context, machine string) error {
 	return r.EnsureVoter(ctx, v, machine, maxRejoinLag)
 }
 
-// Prepare formats the machines' empty log directories in KRaft mode, and throttles their rebuilds.
+// Prepare formats the machines' empty log directories in KRaft mode, throttles their rebuilds, and clears the
+// settings of deleted topics.
 func (r Roll) Prepare(ctx context.Context, machines []string) error {
 	r.Rebuilds.Begin(ctx, machines...)
-	return r.Nodes().Prepare(ctx, machines)
+	if err := r.Nodes().Prepare(ctx, machines); err != nil {
+		return err
+	}
+	return r.ClearLeftovers(ctx, machines...)
 }
 
 // Joined is the health gate after new brokers have started, while others have yet to change or leave. It checks
@@ -267,6 +271,7 @@ func (r Roll) CheckView(v cluster.View) error {
 // checks that the cluster is healthy. If Finalise is set and Upgraded is not, it then raises the feature levels.
 func (r Roll) Finish(ctx context.Context) error {
 	r.TrackCatchUp(ctx)
+	_ = r.Leftovers().AfterStart(ctx)        // must not wait for a node that fails to start; Healthy reports a failure
 	if err := r.SetVoters(ctx); err != nil { // first, because some settings can be applied only to a healthy cluster
 		return err
 	}

@@ -124,7 +124,8 @@ func errNoBroker(machine string) error {
 // viewAndElect returns the cluster's state, and triggers an election for each offline partition whose last
 // known leader is back. The controller would do so itself, but up to five minutes later
 // (leader.imbalance.check.interval.seconds) and regardless of what that broker has on disk. If the broker has
-// fewer records than another replica, the error is permanent. It also steers the rebuilds.
+// fewer records than another replica, the error is permanent. It also steers the rebuilds, and clears the settings of
+// deleted topics if that was impossible before the brokers started.
 func (r Roll) viewAndElect(ctx context.Context) (cluster.View, error) {
 	r.TrackCatchUp(ctx)
 	v, err := r.Admin.View(ctx)
@@ -132,6 +133,9 @@ func (r Roll) viewAndElect(ctx context.Context) (cluster.View, error) {
 		return v, err
 	}
 	_ = r.Rebuilds.Steer(ctx, v) // Finish reports a rebuild that cannot be ended
+	if err := r.Leftovers().AfterStart(ctx); err != nil {
+		return v, err
+	}
 	waiting := v.With(func(p cluster.Partition) bool {
 		last, known := p.LastKnownLeader()
 		_, registered := v.Brokers[last]

@@ -106,6 +106,9 @@ func (a commands) restore(ctx context.Context, o opened, r restore.Request, k *a
 		return withHint(err, "")
 	}
 	return a.Change(ctx, k, "restore "+phrase.Count(len(plan), "topic"), func() error {
+		if err := o.session.ClearLeftovers(ctx, a.Console.Warn); err != nil { // a target may have the name of a deleted topic
+			a.Console.Warn(err.Error())
+		}
 		if err := a.run(ctx, r, plan); err != nil {
 			return withHint(err, "run the same command again to resume the restore")
 		}

@@ -29,7 +29,7 @@ const (
 
 // checkTopics passes if every declared topic has exactly the declared partitions, replication factor and
 // configs. Each partition must be led by its preferred replica, and every broker that holds replicas must lead
-// at least one partition, unless the racks differ in size or the broker is in maintenance. The check also reports unfinished restores, leftover throttles, tiered topics without tiered
+// at least one partition, unless the racks differ in size or the broker is in maintenance. The check also reports settings of deleted topics, unfinished restores, leftover throttles, tiered topics without tiered
 // storage and new brokers without replicas, each with the command that fixes it.
 func checkTopics(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("waiting for a broker to describe the topics")
@@ -53,6 +53,7 @@ func checkTopics(ctx context.Context, c *checker, r *recorder) {
 	})...)
 	r.addMachines(brokerMachines(c.cluster)...)
 	noteMaintenance(r, k)
+	checkLeftovers(ctx, c, r, k)
 	declared, elsewhere := 0, 0
 	for _, t := range topics {
 		if t.Declared && t.Exists {

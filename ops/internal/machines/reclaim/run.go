@@ -45,6 +45,9 @@ func (b Broker) replace(ctx context.Context, replicas []storage.Replica, report 
 		}
 		return err
 	}
+	if err := b.Gates.ClearLeftovers(ctx, b.Machine); err != nil {
+		return err
+	}
 	err := step(machine.Stop, "service", disk.Unit, func() error { return machine.StopUnit(ctx, disk.Machine, disk.Unit, false) })
 	if err != nil {
 		return err

@@ -25,7 +25,7 @@ func PlanOutage(ctx context.Context, s *connection.Session, brokers *Brokers) (p
 	if !preventElection(*s.Cluster.Kafka, nodes) || !s.Quorum(ctx).Leaderless {
 		return p, false
 	}
-	p = Plan{Cluster: s.Cluster.Name, outage: true}
+	p = Plan{Cluster: s.Cluster.Name, outage: true, brokers: brokers}
 	for _, n := range nodes {
 		component := Controllers
 		if n.Unit == s.Cluster.Kafka.Unit {
@@ -72,6 +72,9 @@ func runOutage(ctx context.Context, f *fleet.Fleet, s *connection.Session, p Pla
 	err = f.Locked(ctx, hosts, func() error {
 		if !s.Quorum(ctx).Leaderless || ctx.Err() != nil { // the first observation may have fallen into an election
 			return hint.Wrap(errors.New("nothing was restarted: the quorum may have a leader again"), "check it with `ops status`")
+		}
+		if err := p.brokers.ClearLeftovers(ctx, p.Machines()...); err != nil {
+			return fmt.Errorf("nothing was restarted: %w", err)
 		}
 		ctx := context.WithoutCancel(ctx) // an interrupt must not leave a node stopped
 		return parallel.Each(p.Parts, func(part Part) error {

@@ -103,7 +103,8 @@ type Plan struct {
 	Warnings []string `json:"warnings,omitempty"`
 
 	// outage is true for a plan from [PlanOutage], which has a part for each node.
-	outage bool
+	outage  bool
+	brokers *Brokers
 }
 
 // Restarts returns the number of servers to restart.

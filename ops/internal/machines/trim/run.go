@@ -36,6 +36,9 @@ func (p Plan) Run(ctx context.Context, s *connection.Session, gates *roll.Broker
 	if err := p.free(ctx, p.canShutDown(*s.Cluster.Kafka, now.view), observers.Step); err != nil {
 		return nil, err
 	}
+	if err := gates.ClearLeftovers(ctx, p.machines(func(ch change) bool { return len(ch.start) > 0 })...); err != nil {
+		return nil, err
+	}
 	if err := p.start(ctx, observers.Step); err != nil {
 		return nil, err
 	}

@@ -1,0 +1,19 @@
+# Writes a drop-in that raises the broker's settings "$@" to $millis, or removes it if that is 0.
+set -eu
+export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
+if [ ! -f "${unit_file:?}" ] || [ ! -f "${config:?}" ]; then exit 0; fi
+
+file=${drop_ins:?}/weir-hold.conf
+if [ "${millis:?}" = 0 ]; then
+  rm -f -- "$file"
+else
+  start=$(grep '^ExecStart=' "$unit_file")
+  for key do
+    if awk -F = -v key="$key" -v millis="$millis" '$1 == key && $2 + 0 > millis + 0 { exit 1 }' "$config"; then
+      start="$start --override $key=$millis"
+    fi
+  done
+  mkdir -p -- "$drop_ins"
+  printf '[Service]\nExecStart=\n%s\n' "$start" >"$file"
+fi
+systemctl daemon-reload

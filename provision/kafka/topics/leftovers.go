@@ -1,0 +1,220 @@
+package topics
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/cenkalti/backoff/v5"
+
+	"weir/provision/broker"
+	"weir/provision/hint"
+	"weir/provision/kafka"
+	"weir/provision/kafka/admins"
+	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/expiry"
+	"weir/provision/kafka/leftover"
+	"weir/provision/parallel"
+	"weir/provision/phrase"
+	"weir/provision/remote"
+	"weir/provision/rollout"
+	"weir/provision/timeout"
+	"weir/provision/unit"
+)
+
+// clearTimeout limits the attempts to clear leftovers. It allows for a controller failover.
+const clearTimeout = time.Minute
+
+// Leftovers clears the settings of deleted topics that package leftover finds. It sends no request unless there are some.
+type Leftovers struct {
+	Admin *cluster.Admin
+	// Machines lists the machines to read. The required ones are those whose nodes start.
+	Machines []leftover.Machine
+	// Warn reports the changes to existing topics, and the leftovers that remain.
+	Warn func(string)
+}
+
+// unavailableError means that the cluster cannot change any setting.
+type unavailableError struct{ error }
+
+// Clear clears the leftovers, except those whose removal would expire records.
+func (l Leftovers) Clear(ctx context.Context) error {
+	found, _, err := l.Admin.FindLeftovers(ctx, l.Machines)
+	if err != nil || len(found) == 0 {
+		return err
+	}
+	return l.clearWithRetries(ctx)
+}
+
+// BeforeStart must be called before the nodes on the required machines start. If the cluster is unavailable, it holds their
+// brokers instead of clearing the leftovers, and the caller must call [Leftovers.AfterStart] while it waits for them.
+func (l Leftovers) BeforeStart(ctx context.Context) error {
+	found, _, err := l.Admin.FindLeftovers(ctx, l.Machines)
+	if err != nil || len(found) == 0 {
+		return err
+	}
+	if err = l.clearWithRetries(ctx); err == nil || !l.mustStart(ctx, err) {
+		return err
+	}
+	l.Warn(fmt.Sprintf("the settings of deleted topics cannot be cleared until the cluster is available, so retention and compaction are postponed by %.0f minutes; "+
+		"if this command does not succeed, run `ops repair` within that time", leftover.HoldTime.Minutes()))
+	return parallel.Each(l.Machines, func(m leftover.Machine) error {
+		if !m.Required {
+			return nil
+		}
+		l.Admin.Machines().SetHeld(m.On, true)
+		return leftover.Hold(ctx, m.On)
+	})
+}
+
+// mustStart reports whether the start may be what lets the cluster clear the leftovers, as when a controller's disk was full.
+func (l Leftovers) mustStart(ctx context.Context, err error) bool {
+	if refused, ok := errors.AsType[*broker.RefusedError](err); ok && refused.Permanent() || ctx.Err() != nil {
+		return false
+	}
+	_, unavailable := errors.AsType[unavailableError](err)
+	return unavailable || slices.ContainsFunc(l.Machines, func(m leftover.Machine) bool {
+		if !m.Required {
+			return false
+		}
+		is, err := unit.Inspect(ctx, m.On, kafka.Unit)
+		return err == nil && !is.Runs()
+	})
+}
+
+// AfterStart makes one attempt to clear the leftovers for which brokers are held. It does nothing if none is.
+func (l Leftovers) AfterStart(ctx context.Context) error {
+	held := l.Admin.Machines().Held()
+	if len(held) == 0 {
+		return nil
+	}
+	l.Machines = slices.Clone(l.Machines)
+	for _, on := range held {
+		l.Machines = append(slices.DeleteFunc(l.Machines, func(m leftover.Machine) bool { return m.On.Machine() == on.Machine() }), leftover.Machine{On: on, Required: true})
+	}
+	v, err := l.Admin.View(ctx)
+	if err != nil {
+		return err
+	}
+	kept, err := l.clear(ctx, v)
+	if err != nil {
+		return err
+	}
+	// The records of an offline partition cannot be counted yet.
+	again := slices.ContainsFunc(kept, func(k keptSetting) bool { return slices.ContainsFunc(v.Of(k.topic), cluster.Partition.Offline) })
+	if !again {
+		l.warnKept(kept)
+	}
+	return parallel.Each(held, func(on remote.Runner) error {
+		err := leftover.Release(ctx, on)
+		l.Admin.Machines().SetHeld(on, again || err != nil)
+		return err
+	})
+}
+
+func (l Leftovers) clearWithRetries(ctx context.Context) error {
+	err := rollout.Wait(ctx, timeout.Scaled(ctx, clearTimeout), func(ctx context.Context) error {
+		var v cluster.View
+		if err := rollout.Wait(ctx, timeout.Scaled(ctx, admins.DescribeTimeout), func(ctx context.Context) (err error) {
+			v, err = l.Admin.View(ctx)
+			return err
+		}, nil); err != nil {
+			return backoff.Permanent(unavailableError{err})
+		}
+		kept, err := l.clear(ctx, v)
+		if err == nil {
+			l.warnKept(kept)
+		}
+		return err
+	}, nil)
+	if err != nil {
+		return hint.Wrap(fmt.Errorf("cannot clear the settings that deleted topics have left: %w", err), "see %s", cluster.LeftoverManual)
+	}
+	return nil
+}
+
+// keptSetting describes a leftover that cannot be cleared now.
+type keptSetting struct{ topic, reason string }
+
+func (l Leftovers) warnKept(kept []keptSetting) {
+	for _, k := range kept {
+		l.Warn(remote.Plain(k.reason))
+	}
+}
+
+// clear reads the log after v was taken, because an outdated copy could lack the record that has set a key deliberately.
+func (l Leftovers) clear(ctx context.Context, v cluster.View) (kept []keptSetting, _ error) {
+	found, end, err := l.Admin.FindLeftovers(ctx, l.Machines)
+	if err != nil || len(found) == 0 {
+		return nil, err
+	}
+	if v.Quorum != nil && slices.ContainsFunc(v.Quorum.Voters, func(r broker.QuorumReplica) bool { return r.ID == v.Quorum.Leader && r.End > end }) {
+		return nil, errors.New("no machine that could be read has the current metadata log")
+	}
+	all, err := l.Admin.InspectLeftovers(ctx, v.Brokers, found)
+	if err != nil {
+		return nil, err
+	}
+	byTopic := map[string][]cluster.Leftover{}
+	for _, one := range all {
+		byTopic[one.Topic] = append(byTopic[one.Topic], one)
+	}
+	for _, topic := range slices.Sorted(maps.Keys(byTopic)) {
+		more, err := l.clearTopic(ctx, v, topic, byTopic[topic])
+		if kept = append(kept, more...); err != nil {
+			return nil, err
+		}
+	}
+	refused, err := l.Admin.ClearDeleted(ctx, v, found)
+	for _, reason := range refused {
+		kept = append(kept, keptSetting{reason: fmt.Sprintf("a deleted topic's settings remain: %v; run `ops repair` after the topic is created again", reason)})
+	}
+	return kept, err
+}
+
+func (l Leftovers) clearTopic(ctx context.Context, v cluster.View, topic string, all []cluster.Leftover) (kept []keptSetting, _ error) {
+	var safe []cluster.Leftover
+	var applied []string
+	for _, one := range all {
+		risk, err := l.risk(ctx, v, one, safe)
+		if err != nil {
+			return nil, err
+		}
+		if risk != "" {
+			kept = append(kept, keptSetting{topic, fmt.Sprintf("topic %s keeps %s=%s from a deleted topic, because its removal %s", topic, one.Key, one.Value, risk)})
+		} else if safe = append(safe, one); len(one.Brokers) > 0 {
+			applied = append(applied, one.Key+"="+one.Value)
+		}
+	}
+	if err := l.Admin.ClearLeftovers(ctx, topic, safe); err != nil {
+		return nil, err
+	}
+	if len(applied) > 0 {
+		l.Warn(remote.Plain(fmt.Sprintf("removed %s from topic %s, which had regained the settings of a deleted topic", phrase.List(applied), topic)))
+	}
+	return kept, nil
+}
+
+// risk describes the harm of removing one leftover in addition to others, or returns "".
+func (l Leftovers) risk(ctx context.Context, v cluster.View, one cluster.Leftover, others []cluster.Leftover) (string, error) {
+	if one.Key == kafka.MinISRKey && slices.ContainsFunc(v.Of(one.Topic), func(p cluster.Partition) bool { return len(p.ELR)+len(p.LastKnownELR) > 0 }) {
+		return "would discard the eligible leader replicas; run `ops repair` once all replicas are in sync", nil
+	}
+	if len(one.Brokers) == 0 {
+		return "", nil
+	}
+	config := maps.Clone(one.Overrides)
+	for _, removed := range append(slices.Clip(others), one) {
+		delete(config, removed.Key)
+	}
+	expiries, err := expiry.OfTopic(ctx, l.Admin, kafka.Topic{Name: one.Topic, Config: one.Overrides}, config, false)
+	for _, e := range expiries {
+		if e.Records > 0 || e.Unknown != "" {
+			return fmt.Sprintf("%s; choose a value with `ops config set topic %s %s=VALUE`", e, one.Topic, one.Key), nil
+		}
+	}
+	return "", err
+}
