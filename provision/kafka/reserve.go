@@ -9,7 +9,7 @@ import (
 // reserveSizeFile records the declared size for [Read], because a disk may lack its reserve. No service reads it.
 const reserveSizeFile = "disk-reserve"
 
-// ReserveBytes returns the size of the reserve on each data disk, rounded down to whole MiB, or 0 if there is none.
+// ReserveBytes returns the size of the reserve on each data disk, rounded down to whole MiB, or 0 for no reserve.
 func (s Spec) ReserveBytes() int64 {
 	bytes, _ := s.parseReserve()
 	return bytes

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// Unit is the number of bytes that a number without a unit stands for.
+// Unit is the number of bytes that a number without a unit represents.
 type Unit int64
 
 // The meanings of a number without a unit. With NoUnit, such a number is an error.

@@ -49,6 +49,7 @@ const (
 // fullDisks is a cluster of three brokers whose disks are small ext4 file systems. Its tests need root and loop devices.
 type fullDisks struct {
 	disksCluster
+	net string
 	// config is the stack file without a reserve.
 	config       string
 	orders, logs *ackedWriter
@@ -58,9 +59,14 @@ type fullDisks struct {
 
 // newFullDisks installs a cluster whose machines have disks of the given sizes, at /data and /data2.
 func newFullDisks(t *testing.T, kafka, logs string, sizes ...string) *fullDisks {
-	brokers := []string{fullDisksNet + ".11:9092", fullDisksNet + ".12:9092", fullDisksNet + ".13:9092"}
+	return newFullDisksOn(t, "full-disks", fullDisksNet, kafka, logs, sizes...)
+}
+
+func newFullDisksOn(t *testing.T, stack, net, kafka, logs string, sizes ...string) *fullDisks {
+	brokers := []string{net + ".11:9092", net + ".12:9092", net + ".13:9092"}
 	c := &fullDisks{
-		disksCluster: disksCluster{reassignCluster: reassignCluster{project: newTestProject(t), stack: "full-disks", brokers: brokers}},
+		net:          net,
+		disksCluster: disksCluster{reassignCluster: reassignCluster{project: newTestProject(t), stack: stack, brokers: brokers}},
 		config:       fullDisksMachines + strings.Replace(fullDisksKafka, "LOGS", logs, 1) + kafka, kept: map[int32]int64{},
 	}
 	sweep := func() {
@@ -84,7 +90,7 @@ func newFullDisks(t *testing.T, kafka, logs string, sizes ...string) *fullDisks 
 
 func (c *fullDisks) declare(t *testing.T, config string) {
 	t.Helper()
-	if err := c.write(c.stack, strings.ReplaceAll(config, "NET", fullDisksNet)); err != nil {
+	if err := c.write(c.stack, strings.ReplaceAll(config, "NET", c.net)); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -32,13 +33,15 @@ of a large topic first, and wait until the other brokers have deleted its old se
 then deletes the replicas that are larger than their leaders, starts the broker, and waits until it
 has replicated them again. It deletes a replica only if another in-sync replica responds and has all
 its committed records, and checks that again after the broker has stopped. It never deletes the last
-copy of a partition or the KRaft metadata log.
+copy of a partition or the KRaft metadata log. It also lists the broker's stray directories, and deletes
+those whose topic was deleted or whose records the leader has. That restarts no running broker.
 
 Without a machine, it recovers a cluster that full disks have left without a controller or with
 offline partitions. It lists the largest topics. With --topic and --keep, it shows the offsets that
 each partition loses, stops the affected brokers, releases the reserve of kafka.diskReserve, and
 deletes those records from the disks. It then starts the brokers and restores the reserve. Confirm
-the deletion by typing the topic's name, or with --yes-delete-data; --yes is not enough.
+the deletion by typing the topic's name, or with --yes-delete-data; --yes is not enough. Stop the
+topic's consumers first. At the end, it prints a reset for each group that is behind the cut.
 
 It deletes nothing if a disk would be full again. You can interrupt it at any time. Run it again to
 continue, or run ops repair to start the brokers.`,
@@ -112,7 +115,7 @@ func (a commands) confirmFree(name string, plan reclaim.Plan, consent *app.Conse
 	if err := errors.Join(reclaim.Write(a.Console.Out, plan, a.Console.OutStyle), plan.Check()); err != nil {
 		return false, err
 	}
-	if len(plan.Deletions()) == 0 {
+	if len(plan.Deletions())+len(plan.StrayDeletions()) == 0 {
 		if a.Println("no replica on " + name + " needs to be deleted"); !plan.Running {
 			a.Println(hint.Line("run `ops repair` to start the broker"))
 		}
@@ -121,7 +124,18 @@ func (a commands) confirmFree(name string, plan reclaim.Plan, consent *app.Conse
 	if single := plan.SingleCopies(); len(single) > 0 {
 		a.Console.Warn("until the broker has caught up, only one other in-sync replica has the records of " + phrase.List(single))
 	}
-	return a.Confirm(consent, fmt.Sprintf("delete %s on %s and restart its broker", phrase.Count(len(plan.Deletions()), "replica"), name))
+	var deleted []string
+	if replicas := plan.Deletions(); len(replicas) > 0 {
+		deleted = append(deleted, phrase.Count(len(replicas), "replica"))
+	}
+	if strays := plan.StrayDeletions(); len(strays) > 0 {
+		deleted = append(deleted, strays.String())
+	}
+	what := "delete " + strings.Join(deleted, " and ") + " on " + name
+	if plan.Restarts() {
+		what += " and restart its broker"
+	}
+	return a.Confirm(consent, what)
 }
 
 func (a commands) runFree(ctx context.Context, b reclaim.Broker, plan reclaim.Plan, log *runlog.Log) error {
@@ -136,6 +150,9 @@ func (a commands) runFree(ctx context.Context, b reclaim.Broker, plan reclaim.Pl
 		return hint.Wrap(errors.New("the repair was interrupted, and the broker may be stopped"), "to continue, rerun `ops disk free %s`", b.Machine)
 	case err != nil:
 		return hint.Wrap(err, "check the cluster with `ops doctor`, then rerun `ops disk free %s`", b.Machine)
+	case !plan.Restarts():
+		a.Println("deleted " + plan.StrayDeletions().String() + " on " + b.Machine)
+		return nil
 	}
 	a.Println("the broker on " + b.Machine + " is running and in sync")
 	return nil

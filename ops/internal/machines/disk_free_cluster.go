@@ -32,7 +32,7 @@ type clusterFlags struct {
 func (f *clusterFlags) add(c *cobra.Command, consent *app.Consent) {
 	c.Flags().StringVar(&f.topic, "topic", "", "delete the oldest records of this `topic`")
 	c.Flags().StringVar(&f.keep, "keep", "", "keep this `size` of the newest records in each of the topic's partitions, such as 500m or 20g")
-	c.Flags().BoolVar(&f.reserveOnly, "reserve-only", false, "only release the reserves and start the brokers; stop the producers first")
+	c.Flags().BoolVar(&f.reserveOnly, "reserve-only", false, "only release the reserves, delete the stray directories of deleted topics, and start the brokers; stop the producers first")
 	c.Flags().BoolVar(&consent.DeleteData, "yes-delete-data", false, "skip the confirmation prompt and delete the topic's oldest records")
 	c.MarkFlagsRequiredTogether("topic", "keep")
 	c.MarkFlagsMutuallyExclusive("topic", "reserve-only")
@@ -73,6 +73,9 @@ func (a commands) freeCluster(ctx context.Context, f clusterFlags, consent *app.
 	if skipped := found.Skipped(); len(skipped) > 0 {
 		a.Console.Warn("skipping the brokers on " + phrase.List(skipped) + ", which have an empty log directory; `ops repair` rebuilds them afterwards")
 	}
+	for _, note := range found.StrayNotes() {
+		a.Console.Note(note)
+	}
 	if len(found.Full()) > 0 && request.Topic == "" && !f.reserveOnly {
 		return a.showTopics(found, consent)
 	}
@@ -84,6 +87,7 @@ func (a commands) freeCluster(ctx context.Context, f clusterFlags, consent *app.
 		a.Println("no disk is full, so no record needs to be deleted")
 	}
 	if plan.Empty() {
+		a.warnOfGroups(ctx, s, request, plan) // an interrupted run may not have named them
 		return nil
 	}
 	if yes, err := a.confirmTrim(ctx, s, plan, consent); !yes {
@@ -111,9 +115,12 @@ func (a commands) confirmTrim(ctx context.Context, s *connection.Session, plan t
 		return false, err
 	}
 	if !plan.Deletes() {
-		return a.Confirm(consent, "make these changes, which delete no record")
+		return a.Confirm(consent, "make these changes, which delete no record of an existing topic")
 	}
 	a.Console.Warn("this permanently deletes " + plan.Loss() + ", even if consumers, mirrors or backups have not read them")
+	if warning := plan.GroupWarning(ctx, s); warning != "" {
+		a.Console.Warn(warning)
+	}
 	for _, note := range components.TopicNotes(ctx, s, []string{plan.Topic}, nil) {
 		a.Console.Note(note)
 	}
@@ -154,8 +161,18 @@ func (a commands) runTrim(ctx context.Context, s *connection.Session, plan trim.
 	for _, problem := range missing {
 		a.Console.Warn(problem)
 	}
+	a.warnOfGroups(ctx, s, request, plan)
 	a.Println(hint.Line(preventRefill(s.Cluster, request)))
 	return nil
+}
+
+func (a commands) warnOfGroups(ctx context.Context, s *connection.Session, request trim.Request, plan trim.Plan) {
+	if request.Topic == "" {
+		return
+	}
+	for _, warning := range trim.GroupResets(ctx, s, request.Topic, plan.Deletes()) {
+		a.Console.Warn(warning)
+	}
 }
 
 const (

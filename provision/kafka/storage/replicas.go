@@ -38,7 +38,13 @@ var (
 const metadataLog = "__cluster_metadata-0"
 
 // Replicas returns the replicas in the log directories, sorted by path. It omits the metadata log, and needs no running broker.
-func (d Disk) Replicas(ctx context.Context) (all []Replica, err error) {
+func (d Disk) Replicas(ctx context.Context) ([]Replica, error) {
+	all, err := d.measure(ctx)
+	return slices.DeleteFunc(all, func(r Replica) bool { return r.Name == metadataLog || !r.Deleted && !partitionDir.MatchString(r.Name) }), err
+}
+
+// measure returns every subdirectory of the log directories that has a segment, sorted by path.
+func (d Disk) measure(ctx context.Context) (all []Replica, err error) {
 	res, err := d.Machine.Run(ctx, remote.Script{Step: "measure the replicas", Text: d.dirArguments() + replicasScript, Root: true, Limit: maxListingBytes})
 	if err != nil {
 		return nil, err
@@ -47,7 +53,7 @@ func (d Disk) Replicas(ctx context.Context) (all []Replica, err error) {
 		at, size, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "\t")
 		bytes, err := strconv.ParseUint(size, 10, 50)
 		r := Replica{Dir: path.Dir(at), Name: path.Base(at), Bytes: int64(bytes), Deleted: deletedDir.MatchString(path.Base(at))}
-		if err == nil && slices.Contains(d.Dirs(), r.Dir) && r.Name != metadataLog && (r.Deleted || partitionDir.MatchString(r.Name)) {
+		if err == nil && slices.Contains(d.Dirs(), r.Dir) {
 			all = append(all, r)
 		}
 	}

@@ -40,11 +40,12 @@ require_stopped() {
   esac
 }
 
-# delete_older SEGMENT deletes the files of all earlier segments, oldest first, so that an interruption leaves no gap.
-# It also deletes the segments that are marked for deletion, as a starting broker would.
+# delete_older SEGMENT deletes the files of all earlier segments, oldest first, so that an interruption leaves no gap. The offset
+# index is the first of a segment's files in that order. It also deletes the segments that are marked for deletion, as a starting broker would.
 delete_older() {
   require_stopped
-  if [ "$(index_of "$1")" != "$1.index" ]; then mv -T -- "$1.index.deleted" "$1.index"; fi
+  # Earlier releases deleted the time index and the transaction index before the segment was replaced.
+  if [ "$(index_of "$1")" != "$1.index" ] && [ -f "$1.timeindex" ]; then mv -T -- "$1.index.deleted" "$1.index"; fi
   find "${1%/*}" -maxdepth 1 -type f -name '*.log.deleted' -delete
   find "${1%/*}" -maxdepth 1 -type f -name '[0-9]*' -printf '%f\n' | sort | awk -v first="${1##*/}" '$0 "" < first ""' |
     (cd "${1%/*}" && xargs -r rm -f --)
@@ -52,7 +53,8 @@ delete_older() {
 }
 
 # shorten SEGMENT POSITION OFFSET drops the batches before a position. Every intermediate state is a valid log: a starting
-# broker removes a .deleted file, rebuilds missing indexes, and accepts a first batch after the segment's base offset.
+# broker removes a .deleted file, and accepts a first batch after the segment's base offset. It rebuilds a segment's indexes
+# only if the offset index is missing, so that one goes first. Without the transaction index, aborted records would be visible.
 shorten() {
   require_stopped
   part=$1.log.deleted
@@ -68,11 +70,10 @@ shorten() {
   # An earlier snapshot of the producer state would keep a transaction open whose marker is dropped.
   find "${1%/*}" -maxdepth 1 -name '[0-9]*.snapshot' -printf '%f\n' | awk -v first="$(printf %020d "$3")" '$0 "" < first ""' |
     (cd "${1%/*}" && xargs -r rm -f --)
-  rm -f -- "$1.txnindex" "$1.timeindex"
-  mv -fT -- "$1.index" "$1.index.deleted"
+  if [ -f "$1.index" ]; then mv -fT -- "$1.index" "$1.index.deleted"; fi
   sync "$part" "${1%/*}/"
   mv -fT -- "$part" "$1.log"
   mv -T -- "$1.log" "${1%/*}/$(printf %020d "$3").log"
-  rm -f -- "$1.index.deleted"
+  rm -f -- "$1.index.deleted" "$1.txnindex" "$1.timeindex"
   sync "${1%/*}/"
 }

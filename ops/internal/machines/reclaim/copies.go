@@ -19,6 +19,8 @@ type copies struct {
 	logs       map[string]map[int32]cluster.Copy
 	// committed holds the high watermarks that the broker last wrote to its disks.
 	committed map[string]int64
+	// strays is set only for a plan.
+	strays []Stray
 }
 
 // queryCopies queries the metadata, and then every broker that has one of the replicas.

@@ -62,9 +62,10 @@ type Disk struct {
 	FreeAfter int64
 }
 
-// Plan lists the replicas to delete from each disk that is low on space.
+// Plan lists the replicas to delete from each disk that is low on space, and the stray directories of all disks.
 type Plan struct {
-	Disks []Disk
+	Disks  []Disk
+	Strays []Stray
 	// Running is true if the broker is registered.
 	Running bool
 }
@@ -87,6 +88,9 @@ func (b Broker) Prepare(ctx context.Context) (Plan, error) {
 	if err != nil {
 		return Plan{}, hint.Wrap(err, "if the other brokers are full too, enlarge their disks, or run `ops disk free` without a machine (docs/data.md#all-disks-are-full)")
 	}
+	if c.strays, err = b.queryStrays(ctx, c.view); err != nil {
+		return Plan{}, err
+	}
 	assigned := c.view.With(func(p cluster.Partition) bool { return slices.Contains(p.Replicas, c.broker) })
 	return c.plan(systems, replicas, b.Gates.Admin.LeaderSizes(ctx, c.view, assigned)), nil
 }
@@ -104,6 +108,7 @@ func (c copies) plan(systems []storage.FileSystem, replicas []storage.Replica, s
 		if fs.Free >= d.wanted() {
 			continue
 		}
+		d.FreeAfter += deletable(c.strays).BytesIn(fs.Dirs)
 		if fs.Dirs[0] == roomiest.Dirs[0] {
 			for _, size := range missing {
 				d.FreeAfter -= size
@@ -116,7 +121,19 @@ func (c copies) plan(systems []storage.FileSystem, replicas []storage.Replica, s
 		}
 		p.Disks = append(p.Disks, d.choose())
 	}
+	for _, s := range c.strays {
+		// Unless a full disk explains why a broker is down, only ops repair may start it.
+		if s.Kept == nil && !p.Running && !slices.ContainsFunc(p.Disks, func(d Disk) bool { return slices.Contains(d.Dirs, s.Dir) }) {
+			s.Kept = errNotRunning
+		}
+		p.Strays = append(p.Strays, s)
+	}
 	return p
+}
+
+// Restarts reports whether the plan restarts the broker. A running one can lose its stray directories without that.
+func (p Plan) Restarts() bool {
+	return len(p.Deletions()) > 0 || !p.Running && len(p.StrayDeletions()) > 0
 }
 
 func (c copies) compare(r storage.Replica, sizes map[string]int64) Replica {

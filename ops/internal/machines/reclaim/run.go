@@ -21,6 +21,9 @@ const fenceTimeout = time.Minute
 // Run stops the broker, checks the other replicas again, deletes the planned ones, starts the broker, and waits until it is in
 // sync. The caller must hold the machine's lock. An interruption leaves a broker that is safe to start.
 func (b Broker) Run(ctx context.Context, p Plan, observers roll.Observers) error {
+	if !p.Restarts() {
+		return b.deleteStrays(ctx, p.StrayDeletions(), false)
+	}
 	return rollout.Run(ctx, rollout.Rollout{
 		Running: []string{b.Machine},
 		Order: func(context.Context, []string) ([]rollout.Turn, error) {
@@ -28,7 +31,7 @@ func (b Broker) Run(ctx context.Context, p Plan, observers roll.Observers) error
 		},
 		// The gate of ops roll also waits for reassignments, which cannot finish while their target is full.
 		Before:  b.Gates.Roll.CanStop,
-		Switch:  func(ctx context.Context, _ string) error { return b.replace(ctx, p.Deletions(), observers.Step) },
+		Switch:  func(ctx context.Context, _ string) error { return b.replace(ctx, p, observers.Step) },
 		After:   roll.FailFast(b.Gates, b.Session, b.disk().Unit).CheckRejoined,
 		Healthy: b.finish,
 		Observe: observers.Gate,
@@ -36,8 +39,8 @@ func (b Broker) Run(ctx context.Context, p Plan, observers roll.Observers) error
 }
 
 // replace deletes the replicas while the broker is stopped. It starts the broker again even if the last check fails.
-func (b Broker) replace(ctx context.Context, replicas []storage.Replica, report func(machine.Event)) error {
-	disk := b.disk()
+func (b Broker) replace(ctx context.Context, p Plan, report func(machine.Event)) error {
+	disk, replicas, strays := b.disk(), p.Deletions(), p.StrayDeletions()
 	step := func(action machine.Action, kind, target string, do func() error) error {
 		began, err := time.Now(), do()
 		if err == nil {
@@ -52,7 +55,10 @@ func (b Broker) replace(ctx context.Context, replicas []storage.Replica, report 
 	if err != nil {
 		return err
 	}
-	if err = b.awaitDeletable(ctx, replicas); err == nil {
+	if err = b.awaitDeletable(ctx, replicas); err == nil && len(strays) > 0 {
+		err = step(machine.Remove, "data", "in "+strays.String(), func() error { return b.deleteStrays(ctx, strays, true) })
+	}
+	if err == nil && len(replicas) > 0 {
 		err = step(machine.Remove, "data", "of "+phrase.Count(len(replicas), "replica"), func() error { return disk.DeleteReplicas(ctx, replicas) })
 	}
 	b.throttle(ctx, report)

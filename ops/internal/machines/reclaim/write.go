@@ -41,7 +41,32 @@ func Write(w io.Writer, p Plan, style table.Style) error {
 		}
 		fmt.Fprintf(&out, "free once the broker has caught up: %s\n\n", table.Bytes(max(0, d.FreeAfter)))
 	}
+	if err := writeStrays(&out, p.Strays, style); err != nil {
+		return err
+	}
 	_, err := io.WriteString(w, out.String())
+	return err
+}
+
+func writeStrays(w io.Writer, strays []Stray, style table.Style) error {
+	if len(strays) == 0 {
+		return nil
+	}
+	t := table.Table{Style: style}
+	t.Head("STRAY DIRECTORY", "SIZE", "ACTION")
+	for _, s := range strays {
+		action := "delete: the leader has its records"
+		switch {
+		case s.Kept != nil:
+			action = "keep: " + s.Kept.Error()
+		case s.TopicDeleted:
+			action = "delete: its topic was deleted"
+		case s.Bytes == 0:
+			action = "delete: it has no records"
+		}
+		t.Row(table.Clean(s.Path()), table.Bytes(s.Bytes), table.Clean(action))
+	}
+	_, err := t.WriteTo(w)
 	return err
 }
 

@@ -44,6 +44,7 @@ type node struct {
 	// broker is nil if the machine runs no broker. committed holds the high watermarks on its disks.
 	broker    *storage.Disk
 	replicas  []storage.Replica
+	strays    storage.Strays
 	committed map[string]int64
 }
 
@@ -136,6 +137,9 @@ func (c Cluster) inspectNode(ctx context.Context, m status.Machine, on remote.Ru
 	if n.replicas, err = disk.Replicas(ctx); err == nil {
 		n.committed, err = disk.HighWatermarks(ctx)
 	}
+	if err == nil {
+		n.strays, err = disk.DescribeStrays(ctx)
+	}
 	return n, err
 }
 
@@ -171,6 +175,27 @@ func (c Cluster) Skipped() (machines []string) {
 		}
 	}
 	return machines
+}
+
+// obsoleteStrays returns the stray directories that can be deleted without asking the cluster.
+func (n node) obsoleteStrays() storage.Strays {
+	return slices.DeleteFunc(slices.Clone(n.strays), func(s storage.Stray) bool { return !s.Obsolete() })
+}
+
+// StrayNotes describes the stray directories of each machine, and how to delete them.
+func (c Cluster) StrayNotes() (notes []string) {
+	for _, n := range c.nodes {
+		next := "once the cluster works, `ops disk free " + n.Name + "` checks each one and offers to delete it"
+		if c.serves() {
+			next = "to check and delete them, run `ops disk free " + n.Name + "`"
+		} else if obsolete := n.obsoleteStrays(); len(obsolete) > 0 && n.brokerHas(nearlyFull) {
+			next = "--reserve-only and --topic delete the " + obsolete.String() + " of deleted topics"
+		}
+		if len(n.strays) > 0 {
+			notes = append(notes, fmt.Sprintf("%s has %s; %s", n.Name, n.strays, next))
+		}
+	}
+	return notes
 }
 
 // topicOf returns the topic of a replica, or "" if the replica is marked for deletion.

@@ -34,10 +34,11 @@ type Plan struct {
 type change struct {
 	node
 	// stop is true if the broker is stopped first. start lists the units that are started afterwards.
-	stop    bool
-	start   []string
-	release []mount.Reserved
-	cuts    []storage.Cut
+	stop     bool
+	start    []string
+	release  []mount.Reserved
+	cuts     []storage.Cut
+	obsolete storage.Strays
 	// disks has the outcome for each file system that is full.
 	disks []outcome
 }
@@ -143,6 +144,9 @@ func (n node) plan(ctx context.Context, r Request, stop bool, committed map[stri
 			ch.release = append(ch.release, reserve)
 		}
 	}
+	if ch.stop {
+		ch.obsolete = n.obsoleteStrays()
+	}
 	if ch.stop && r.Topic != "" {
 		replicas := slices.DeleteFunc(slices.Clone(n.replicas), func(replica storage.Replica) bool { return topicOf(replica) != r.Topic })
 		ch.cuts, err = n.broker.PlanCuts(ctx, replicas, r.Keep, committed)
@@ -169,7 +173,7 @@ func (ch change) predict(fs storage.FileSystem, request Request, largest map[str
 			o.released += reserve.Have
 		}
 	}
-	o.freeAfter = fs.Free + o.released
+	o.freeAfter = fs.Free + o.released + ch.obsolete.BytesIn(fs.Dirs)
 	cuts := slices.DeleteFunc(slices.Clone(ch.cuts), func(c storage.Cut) bool { return !slices.Contains(fs.Dirs, c.Dir) })
 	for _, cut := range cuts {
 		o.freeAfter += cut.Marked + cut.Older

@@ -95,6 +95,13 @@ func (p Plan) free(ctx context.Context, controlled []string, report func(machine
 }
 
 func (ch change) trim(ctx context.Context, report func(machine.Event)) error {
+	if len(ch.obsolete) > 0 {
+		began := time.Now()
+		if err := ch.broker.DeleteStrays(ctx, ch.obsolete); err != nil {
+			return err
+		}
+		report(ch.event(machine.Remove, "data", "in "+ch.obsolete.String(), began))
+	}
 	if len(ch.release)+len(ch.cuts) == 0 {
 		return nil
 	}

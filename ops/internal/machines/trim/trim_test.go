@@ -3,6 +3,7 @@ package trim
 import (
 	"bytes"
 	"context"
+	"encoding/base64"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -50,11 +51,14 @@ func (h *host) used() (bytes int64) {
 	return bytes
 }
 
-// prelude replaces systemctl, and counts the commands that change files.
+// prelude replaces systemctl, and counts the file operations. Before each, and at the end, it notes every offset index that
+// is missing its transaction index, which Kafka would not rebuild.
 const prelude = `systemctl() { case $1 in show) cat "$home/state" ;; stop) echo inactive >"$home/state" ;; esac; }
 sync() { :; }
-count() { printf . >>"$home/count"; if [ "$(wc -c <"$home/count")" = "$fail_at" ]; then kill -KILL $$; exit 1; fi; }
-rm() { count; command rm "$@"; }
+inspect() { for index in "$home"/data/logs-0/*.index; do [ ! -f "$index" ] || [ -f "${index%index}txnindex" ] || echo "$index" >>"$home/unsafe"; done; }
+trap inspect EXIT
+count() { inspect; printf . >>"$home/count"; if [ "$(wc -c <"$home/count")" = "$fail_at" ]; then kill -KILL $$; exit 1; fi; }
+rm() { for path do case $path in -*) ;; *) count; command rm -rf -- "$path" ;; esac; done; }
 mv() { count; command mv "$@"; }
 dd() { count; command dd "$@"; }
 xargs() { shift; if [ "$1" = rm ]; then while read -r file; do rm -f -- "$file"; done; else command xargs -r "$@"; fi; }
@@ -98,13 +102,18 @@ func (h *host) writeLog(t *testing.T, name string, starts ...int) {
 		stem := fmt.Sprintf("data/%s/%020d", name, first*batchRecords)
 		h.write(t, stem+".log", log)
 		h.write(t, stem+".index", append(index, make([]byte, 64)...))
-		h.write(t, stem+".snapshot", nil)
+		for _, extension := range []string{".snapshot", ".timeindex", ".txnindex"} {
+			h.write(t, stem+extension, nil)
+		}
 	}
 }
 
 // firstOffset checks that a replica has every batch from some offset to the end, and returns that offset.
 func (h *host) firstOffset(t *testing.T, name string) int64 {
 	t.Helper()
+	if unsafe, err := os.ReadFile(h.dir + "/unsafe"); err == nil {
+		t.Fatalf("at some point, these indexes had no transaction index:\n%s", unsafe)
+	}
 	files, _ := filepath.Glob(h.dir + "/data/" + name + "/*.log")
 	var got, want []byte
 	for _, file := range files {
@@ -308,6 +317,40 @@ func TestTrim_Interrupted(t *testing.T) {
 				t.Errorf("a disk is still full: %v", err)
 			}
 		})
+	}
+}
+
+// An earlier release has set the offset index aside, after it deleted the other indexes.
+func TestTrim_ResumesACutOfAnEarlierRelease(t *testing.T) {
+	f := newFixture(t, mib, batches, []int{0})
+	h, stem := f.hosts[0], fmt.Sprintf("data/logs-0/%020d", 0)
+	h.write(t, stem+".log.deleted", nil)
+	stem = h.dir + "/" + stem
+	if err := errors.Join(os.Remove(stem+".txnindex"), os.Remove(stem+".timeindex"), os.Rename(stem+".index", stem+".index.deleted")); err != nil {
+		t.Fatal(err)
+	}
+	p, err := f.plan(t, Request{"logs", mib})
+	if err = errors.Join(err, p.apply(t)); err != nil || h.firstOffset(t, "logs-0") != 200 {
+		t.Errorf("got %v and the first offset %d, want 200", err, h.firstOffset(t, "logs-0"))
+	}
+}
+
+func TestPlan_DeletesOnlyTheStraysOfDeletedTopics(t *testing.T) {
+	const suffix, id = "-0.0123456789abcdef0123456789abcdef-stray", "0123456789abcdef"
+	f := newFixture(t, 0, batches, []int{0})
+	h := f.hosts[0]
+	for _, name := range []string{"gone", "lost"} {
+		h.writeLog(t, name+suffix, 0)
+	}
+	h.write(t, "data/gone"+suffix+"/partition.metadata", []byte("topic_id: "+base64.RawURLEncoding.EncodeToString([]byte(id))))
+	h.write(t, "data/__cluster_metadata-0/1.log", []byte("\x28\x01\x09\x00"+id))
+	h.capacity = h.used()
+	p, err := f.plan(t, Request{})
+	if err = errors.Join(err, p.apply(t)); err != nil {
+		t.Fatal(err)
+	}
+	if left, _ := filepath.Glob(h.dir + "/data/*-stray"); len(left) != 1 || h.firstOffset(t, "lost"+suffix) != 0 || h.firstOffset(t, "logs-0") != 0 {
+		t.Errorf("%q are left, want only the directory whose topic is not known to be deleted", left)
 	}
 }
 

@@ -129,6 +129,9 @@ func (p Plan) Write(w io.Writer, style table.Style) error {
 		} else if len(ch.start) > 0 {
 			fmt.Fprintf(&out, "%s: start %s\n", ch.Name, strings.Join(ch.start, ", "))
 		}
+		if len(ch.obsolete) > 0 {
+			fmt.Fprintf(&out, "%s: delete %s of deleted topics\n", ch.Name, ch.obsolete)
+		}
 		if len(ch.release)+len(ch.MissingReserves) > 0 {
 			fmt.Fprintf(&out, "%s: restore the reserve once the brokers are in sync, if there is room\n", ch.Name)
 		}
