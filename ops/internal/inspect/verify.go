@@ -56,9 +56,9 @@ func (a commands) verifyCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "verify",
 		Short: "Run end-to-end health checks on the cluster",
-		Long: `Compare the running cluster with the stack file, produce messages through every broker and read
-them back from every replica, and recount the results that the calculator published. A failed check
-reports what was found, what was expected and what to run next.
+		Long: `Compare the running cluster with the last completed update, produce messages through every broker
+and read them back from every replica, and recount the results that the calculator published. A
+failed check reports what was found, what was expected and what to run next.
 
 Exits with 0 if every selected check completed and passed, 10 if the cluster is unhealthy, and 1 if
 it could not be checked or some checks did not complete.

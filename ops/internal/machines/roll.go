@@ -46,7 +46,7 @@ func (a commands) rollCommand() *cobra.Command {
 	instead := app.ComponentFlags{}
 	c := &cobra.Command{
 		Use:   "roll",
-		Short: "Restart the brokers in turn, without losing or rejecting writes",
+		Short: "Restart the brokers in turn, without losing acknowledged writes",
 		Long: `Perform a rolling restart of the brokers. Before each restart, every partition must be fully
 replicated and no reassignment may be in progress. After each restart, the broker must register,
 respond to requests and rejoin every ISR. It then gets its leadership back, and the group

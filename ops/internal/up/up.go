@@ -61,7 +61,7 @@ also prompted to confirm the host keys of new machines.
 If a machine is down, the command updates the others, lists the deferred changes and exits with code
 10. The next run that reaches the machine applies them. Brokers are restarted only if all replicas
 on the other machines are in sync. New machines must be reachable, and removing a machine requires
-all machines to be reachable.
+all remaining machines to be reachable.
 
 After a Kafka upgrade, the command offers to finalize it by raising the feature levels, which is
 irreversible. Without a terminal or with --yes, it skips this step; run it again with --yes-finalize
