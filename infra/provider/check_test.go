@@ -169,7 +169,7 @@ func TestCheck_ReportsInvalidProperty(t *testing.T) {
 		{"invalid kernel setting", "Host", "os", property.New(object{"swappiness": text("much")}), "os.swappiness", "between 0 and 100"},
 		{"duplicate member id", "ZooKeeper", "members", list(server("m1", 1, "10.0.0.1"), server("m2", 1, "10.0.0.2")), "members[1].id", "members[0]"},
 		{"no members", "ZooKeeper", "members", list(), "members", "required"},
-		{"invalid ZooKeeper heap size", "ZooKeeper", "heap", text("much"), "heap", "512m"},
+		{"invalid ZooKeeper heap size", "ZooKeeper", "heap", text("much"), "heap", "512MiB"},
 		{"ZooKeeper port out of range", "ZooKeeper", "clientPort", property.New(70000.0), "clientPort", "65535"},
 		{"invalid broker address", "Kafka", "brokers", list(server("m1", 0, "a b")), "brokers[0].address", "invalid address"},
 		{"broker port out of range", "Kafka", "port", property.New(70000.0), "port", "65535"},
