@@ -68,7 +68,8 @@ func TestParseFile_NormalizesSettingsLikePulumi(t *testing.T) {
 func TestWarnings_IneffectiveBrokerSetting(t *testing.T) {
 	for setting, want := range map[string]string{
 		"log.retention.huors: 48":                                            `kafka.config["log.retention.huors"]: unknown broker setting for Kafka 3.9.2; did you mean log.retention.hours?`,
-		"leader.replication.throttled.rate: 1000000":                         "has no effect in server.properties; to throttle a reassignment, use `ops topic reassign --throttle`",
+		"leader.replication.throttled.rate: 1000000":                         "",
+		"leader.replication.throttled.rate: 1MB":                             "has no effect unless it is a positive number of bytes per second",
 		"ssl.keystore.location: /etc/keys.p12":                               "has no effect because weir does not configure TLS listeners in ZooKeeper mode",
 		"broker.heartbeat.interval.ms: 500, broker.session.timeout.ms: 5000": "can expire the sessions",
 		"my.own.metrics.reporter.address: here":                              "",

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"weir/provision/broker"
 	"weir/provision/jvm"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
@@ -76,6 +77,9 @@ func (f *Found) MergeDynamic(live map[int32]map[string]string) (p problem.List) 
 		for key, value := range declared[b.ID] {
 			if actual, reported := live[b.ID][key]; reported && actual != value {
 				value, settings[key] = actual, actual
+			}
+			if value == "" && slices.Contains(broker.ReplicationRates, key) { // the file's rate has no effect, but a declared one would
+				delete(settings, key)
 			}
 			values[key] = append(values[key], value)
 		}

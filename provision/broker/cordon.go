@@ -19,12 +19,14 @@ type Cordon struct {
 	// All is true if every log directory is cordoned. The controller then rejects every assignment that names the broker,
 	// even if it already has the replica (ReplicationControlManager.validateManualPartitionAssignment in 4.4.0).
 	All bool
+	// ForMaintenance is true if the broker has the record [MaintenanceCordon].
+	ForMaintenance bool
 }
 
 // CordonOf returns the effective cordon of the broker with the given id, whether it is static or dynamic.
 func CordonOf(b *sarama.Broker, id int32) (Cordon, error) {
 	const logDirs, logDir = "log.dirs", "log.dir"
-	entries, err := SettingsOf(b, OneBroker(id), Cordoned, logDirs, logDir)
+	entries, err := SettingsOf(b, OneBroker(id), Cordoned, logDirs, logDir, MaintenanceCordon)
 	if err != nil {
 		return Cordon{}, err
 	}
@@ -32,7 +34,9 @@ func CordonOf(b *sarama.Broker, id int32) (Cordon, error) {
 	for _, e := range entries {
 		values[e.Name] = e.Value
 	}
-	return parseCordon(values[Cordoned], cmp.Or(values[logDirs], values[logDir])), nil
+	cordon := parseCordon(values[Cordoned], cmp.Or(values[logDirs], values[logDir]))
+	cordon.ForMaintenance = values[MaintenanceCordon] != ""
+	return cordon, nil
 }
 
 func parseCordon(cordoned, logDirs string) Cordon {

@@ -76,7 +76,23 @@ type Dir struct {
 	Error       string `json:"error,omitempty"`
 	// Cordoned is true if the directory accepts no new replicas. Only the planning of moves sets it.
 	Cordoned bool `json:"-"`
+	// MaxUsage replaces [MaxDiskUsage] unless it is 0. Only the planning of moves sets it.
+	MaxUsage float64 `json:"-"`
 }
+
+// MaxDiskUsage is the fraction of a disk up to which weir fills it with replicas.
+const MaxDiskUsage = 0.85
+
+// Room returns the number of bytes that new replicas may take, or -1 if the broker does not report the free space.
+func (d Dir) Room() int64 {
+	if d.UsableBytes < 0 {
+		return -1
+	}
+	return max(0, d.UsableBytes-int64((1-cmp.Or(d.MaxUsage, MaxDiskUsage))*float64(d.TotalBytes)))
+}
+
+// ReadDirs returns a broker's log directories. Its cost does not depend on the number of replicas.
+func ReadDirs(b *sarama.Broker) (Disk, error) { return ReadDisk(b, wire.Partition{Topic: NoTopic}) }
 
 // ReadDisk returns a broker's log directories with the given replicas, or with all if none is given. The replicas must be
 // grouped by topic.

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/IBM/sarama"
 )
@@ -25,14 +24,12 @@ const (
 	Cordoned = "cordoned.log.dirs"
 )
 
-// DemotionPrefix starts the names of the cluster-wide settings in which weir records demoted brokers. [Settings] returns them
-// separately, so that they never count as configuration.
-const DemotionPrefix = "weir.demoted."
-
-// BrokerThrottles and TopicThrottles list the throttle settings of brokers and of topics.
+// BrokerThrottles and TopicThrottles list the throttle settings of brokers and of topics. A stack file can declare the
+// ReplicationRates, which weir then sets cluster-wide.
 var (
-	BrokerThrottles = []string{LeaderRate, FollowerRate, DiskRate}
-	TopicThrottles  = []string{LeaderReplicas, FollowerReplicas}
+	ReplicationRates = []string{LeaderRate, FollowerRate}
+	BrokerThrottles  = []string{LeaderRate, FollowerRate, DiskRate}
+	TopicThrottles   = []string{LeaderReplicas, FollowerReplicas}
 )
 
 // Subject identifies a config resource: a topic, one broker, the cluster-wide default for all brokers, or a
@@ -77,9 +74,9 @@ type ConfigQuery struct {
 type ConfigResult struct {
 	Subject  Subject
 	Settings []*sarama.ConfigEntry
-	// Demotions holds the names that start with [DemotionPrefix].
-	Demotions []string
-	Err       error
+	// Records holds weir's own records, so that they do not count as configuration. A record that the query names is in Settings instead.
+	Records map[string]string
+	Err     error
 }
 
 // Overrides returns the settings that are set on the subject itself.
@@ -118,10 +115,10 @@ func Settings(b *sarama.Broker, queries ...ConfigQuery) ([]ConfigResult, error) 
 	}
 	bySubject := map[Subject]ConfigResult{}
 	for _, r := range response.Resources {
-		a := ConfigResult{Subject: Subject{r.Type, r.Name}}
+		a := ConfigResult{Subject: Subject{r.Type, r.Name}, Records: map[string]string{}}
 		for _, c := range r.Configs {
-			if strings.HasPrefix(c.Name, DemotionPrefix) {
-				a.Demotions = append(a.Demotions, c.Name)
+			if isRecord(c.Name) && !slices.ContainsFunc(queries, func(q ConfigQuery) bool { return slices.Contains(q.Names, c.Name) }) {
+				a.Records[c.Name] = c.Value
 			} else {
 				a.Settings = append(a.Settings, c)
 			}

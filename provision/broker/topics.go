@@ -15,6 +15,9 @@ import (
 	"weir/provision/phrase"
 )
 
+// NoTopic is the name of a topic that never exists.
+const NoTopic = "__weir-no-topic"
+
 // MetadataWithoutTopics returns a request for the brokers, the controller and the cluster ID, whose response does not grow
 // with the partitions. It names a topic that does not exist, because sarama sends an empty list as a request for all topics.
 // Before Kafka 1.0, that would create the topic, so the request is for all topics.
@@ -22,7 +25,7 @@ func MetadataWithoutTopics(version sarama.KafkaVersion) *sarama.MetadataRequest 
 	if !version.IsAtLeast(sarama.V1_0_0_0) {
 		return sarama.NewMetadataRequest(version, nil)
 	}
-	return sarama.NewMetadataRequest(version, []string{"__weir-no-topic"})
+	return sarama.NewMetadataRequest(version, []string{NoTopic})
 }
 
 // CreateTopics creates topics in one request. failed holds the per-topic errors by name. err is set if the

@@ -163,6 +163,8 @@ type Kafka struct {
 	MaxConcurrentRestarts int `json:"maxConcurrentRestarts,omitempty"`
 	// RebuildThrottle is the limit on copying a broker's lost replicas: "auto", or a rate such as "80MiB/s". It is omitted unless it is declared.
 	RebuildThrottle string `json:"rebuildThrottle,omitempty"`
+	// Throttles holds the cluster-wide replication rates that kafka.config declares, by setting name.
+	Throttles map[string]string `json:"throttles,omitempty"`
 	// MinHealthySeconds is how long the cluster must stay healthy before each broker restarts.
 	MinHealthySeconds int `json:"minHealthySeconds,omitempty"`
 	// BeforeRestart is the shell command that runs before each broker restarts.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"weir/provision/address"
+	"weir/provision/broker"
 	"weir/provision/layout"
 	"weir/provision/machine"
 	"weir/provision/systemd"
@@ -100,7 +101,7 @@ func (s Spec) optional() (lines []string) {
 	if _, given := s.Config[fetchBackoffKey]; !given && s.Phase() != InZooKeeper {
 		lines = append(lines, fetchBackoffKey+"="+fetchBackoff)
 	}
-	return lines
+	return append(lines, broker.ReplicationRates...) // see [DeclaredThrottles]
 }
 
 // prepareNote describes the step that Prepare runs before the broker starts, if any.

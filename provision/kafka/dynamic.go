@@ -3,6 +3,7 @@ package kafka
 import (
 	"maps"
 	"slices"
+	"strconv"
 
 	"weir/provision/broker"
 )
@@ -65,11 +66,24 @@ func (s Spec) Setting(b Broker, key string) string {
 // dynamic returns the settings in server.properties that this version can update without a restart.
 func (s Spec) dynamic(b Broker) map[string]string {
 	live := s.lines(b)
-	// Throttles cannot be set in a file, and are managed by partition reassignment.
-	maps.DeleteFunc(live, func(key, _ string) bool {
-		return !slices.Contains(s.version().Dynamic, key) || slices.Contains(broker.BrokerThrottles, key)
-	})
+	maps.DeleteFunc(live, func(key, _ string) bool { return slices.Contains(broker.BrokerThrottles, key) })
+	maps.Copy(live, DeclaredThrottles(s.Config))
+	maps.DeleteFunc(live, func(key, _ string) bool { return !slices.Contains(s.version().Dynamic, key) })
 	return live
+}
+
+// DeclaredThrottles returns the valid [broker.ReplicationRates] among the settings of all brokers, or nil. Kafka ignores them in
+// server.properties, so weir sets them as cluster-wide defaults, which the rates of a reassignment override only while it runs.
+func DeclaredThrottles(config map[string]string) (rates map[string]string) {
+	for _, name := range broker.ReplicationRates {
+		if rate, err := strconv.ParseInt(config[name], 10, 64); err == nil && rate > 0 {
+			if rates == nil {
+				rates = map[string]string{}
+			}
+			rates[name] = strconv.FormatInt(rate, 10)
+		}
+	}
+	return rates
 }
 
 // Dynamic returns, by broker ID, the settings in server.properties that take effect without a restart. The spec

@@ -24,11 +24,11 @@ func TestShadowingKeys_ReportsSynonyms(t *testing.T) {
 	}
 }
 
-func TestDynamic_ExcludesThrottles(t *testing.T) {
+func TestDynamic_HasOnlyValidReplicationRates(t *testing.T) {
 	s := kafkatest.Spec()
-	s.Config = map[string]string{"leader.replication.throttled.rate": "5", "num.io.threads": "9"}
-	if live := kafka.Dynamic(s)[7]; live["num.io.threads"] != "9" || live["leader.replication.throttled.rate"] != "" {
-		t.Errorf("got %v, want what a broker is told without the throttle", live)
+	s.Config = map[string]string{"leader.replication.throttled.rate": "5", "follower.replication.throttled.rate": "5MB", "num.io.threads": "9"}
+	if live := kafka.Dynamic(s)[7]; live["num.io.threads"] != "9" || live["leader.replication.throttled.rate"] != "5" || live["follower.replication.throttled.rate"] != "" {
+		t.Errorf("got %v, want the threads and the leader rate", live)
 	}
 }
 

@@ -43,10 +43,19 @@ const (
 // startMaintenanceCluster installs the cluster of maintenanceConfig, with the given replacements.
 func startMaintenanceCluster(t *testing.T, oldNew ...string) reassignCluster {
 	t.Helper()
-	config := strings.NewReplacer(append(oldNew, "NET", maintenanceNet)...).Replace(maintenanceConfig)
-	c := reassignCluster{project: newTestProject(t), stack: stackName + "-maintenance", config: config}
+	return startBrokers(t, "maintenance", maintenanceNet, strings.NewReplacer(oldNew...).Replace(maintenanceConfig))
+}
+
+// inZooKeeperMode holds the replacements that turn such a config into one with ZooKeeper.
+var inZooKeeperMode = []string{"mode: kraft", "mode: zookeeper", "4.4.0", "3.9.2",
+	"    kafka:\n", "    zookeeper: {heap: 128m, jvmOptions: \"-XX:+UseSerialGC -XX:TieredStopAtLevel=1\"}\n    kafka:\n"}
+
+// startBrokers installs a cluster whose first three brokers have the addresses NET.11 to NET.13.
+func startBrokers(t *testing.T, name, net, config string) reassignCluster {
+	t.Helper()
+	c := reassignCluster{project: newTestProject(t), stack: stackName + "-" + name, config: strings.ReplaceAll(config, "NET", net)}
 	for i := range 3 {
-		c.brokers = append(c.brokers, fmt.Sprintf("%s.%d:9092", maintenanceNet, 11+i))
+		c.brokers = append(c.brokers, fmt.Sprintf("%s.%d:9092", net, 11+i))
 	}
 	sweep := func() {
 		if _, err := testenv.Sweep(cleanupContext(t), c.stack); err != nil {
@@ -134,13 +143,11 @@ func TestMaintenance_Soak(t *testing.T) {
 	writes.finish(t)
 }
 
-// With ZooKeeper, the partitions of a stopped broker cannot be reordered, so the next run finishes its demotion.
 func TestMaintenance_ZooKeeper_Soak(t *testing.T) {
-	c := startMaintenanceCluster(t, "mode: kraft", "mode: zookeeper", "4.4.0", "3.9.2",
-		"    kafka:\n", "    zookeeper: {heap: 128m, jvmOptions: \"-XX:+UseSerialGC -XX:TieredStopAtLevel=1\"}\n    kafka:\n")
+	c := startMaintenanceCluster(t, inZooKeeperMode...)
 	writes := startLoadOn(t, "orders", c.brokers, loadConfig())
 	on(t, testenv.Machine{Stack: c.stack, Name: "k-3"}, "systemctl stop weir-kafka.service")
-	wantAll(t, c.run(t, 1, "maintenance enable k-3 --yes"), "ZooKeeper mode requires all replicas to be in sync")
+	c.run(t, 0, "maintenance enable k-3 --yes")
 	c.run(t, 0, "repair --yes")
 	c.wantLeaders(t, "orders", "map[1:15 2:15]")
 	c.run(t, 0, "roll --yes")

@@ -3,6 +3,9 @@ package connection
 import (
 	"context"
 
+	"github.com/IBM/sarama"
+
+	"weir/provision/broker"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 )
@@ -13,4 +16,13 @@ func (s *Session) Demotions(ctx context.Context, brokers map[int32]string) ([]cl
 		return nil, nil
 	}
 	return QueryAny(ctx, s, brokers, cluster.ReadDemotions)
+}
+
+// Cordons returns the cordons of those brokers that respond.
+func (s *Session) Cordons(ctx context.Context, brokers map[int32]string) map[int32]broker.Cordon {
+	if s.RequireFeature(kafka.CordonedLogDirs) != nil {
+		return nil
+	}
+	cordons, _ := QueryAll(ctx, s, brokers, func(id int32, b *sarama.Broker) (broker.Cordon, error) { return broker.CordonOf(b, id) })
+	return cordons
 }

@@ -39,8 +39,11 @@ replicas. The broker keeps replicating, and leads only if no other replica can, 
 and Kafka's automatic elections. The cluster records who enabled the maintenance, when and why.
 
 The command warns of roles that cannot move: the active controller, or the leader of a single replica.
-It exits with status 1 if a reassignment, a cordon or, in ZooKeeper mode, a lagging replica prevents
-it from reordering a partition. Run it again to finish, also after an interruption.`,
+It exits with status 1 if a reassignment or a cordon prevents it from reordering a partition. Run it
+again to finish, also after an interruption.
+
+New replicas go to other brokers where possible. Once the broker is drained, it receives none, and on
+Kafka 4.3 and later it stays cordoned until the maintenance ends.`,
 		Example: `  ops maintenance enable db-3 --dry-run
   ops maintenance enable db-3 --reason "slow disk, ticket 4711"`,
 	}), a.maintenanceVerb(false, &cobra.Command{
@@ -49,7 +52,8 @@ it from reordering a partition. Run it again to finish, also after an interrupti
 		Long: `Make the broker the preferred leader of its share of each topic again, and elect it wherever it is
 in sync. Only partitions with a replica on the broker are reordered, and no data is copied.
 
-The broker stays in maintenance until the command has finished. If it is interrupted, run it again.`,
+The broker stays in maintenance until the command has finished. If it is interrupted, run it again.
+It also restores the leadership if another tool has deleted the record of the maintenance.`,
 		Example: `  ops maintenance disable db-3`,
 	}))
 }
@@ -132,7 +136,7 @@ func (a commands) runMaintenance(ctx context.Context, r maintenance.Request, pla
 	}
 	what := fmt.Sprintf("%s maintenance on %s, and change the leader of %s", r.Verb(), r.Machine, phrase.Count(expected.Elected, "partition"))
 	return a.Change(ctx, consent, what, func() error {
-		d, err := r.Run(ctx, plan.Before)
+		d, err := r.Run(ctx, plan)
 		if d == nil {
 			return err
 		}

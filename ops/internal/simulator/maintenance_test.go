@@ -36,6 +36,7 @@ func TestMaintenance_Scenarios(t *testing.T) {
 		"plain:1 enable-maintenance disable-maintenance@1 disable-maintenance":        disabled,
 		"plain:1 lose:m3 wait enable-maintenance replace:m3 up":                       enabled,
 		"zookeeper:1 stop:m3 wait enable-maintenance start:m3 wait up":                enabled,
+		"zookeeper:1 stop:m3 wait enable-maintenance":                                 enabled,
 		"plain:1 stop:m3 wait enable-maintenance disable-maintenance start:m3 repair": "[] ",
 		"four:1 enable-maintenance remove up":                                         "[] map[1:",
 	} {

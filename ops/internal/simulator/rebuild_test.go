@@ -72,15 +72,44 @@ func TestRebuild_NextRunEndsIt(t *testing.T) {
 	s.must("empty:m3 wait")
 	s.killAtStart("repair --no-verify --yes")
 	s.wantConfig("", broker.FollowerRate, declaredRate)
-	s.wantConfig("orders", broker.FollowerReplicas, broker.RebuildMarker+"8,0:3,1:3,2:3")
+	s.wantConfig("orders", broker.FollowerReplicas, broker.RebuildMarker+"0,0:3,1:3,2:3")
 	s.must("wait")
-	if settings := s.world.RebuildSettings(); !strings.Contains(strings.Join(settings, " "), broker.DemotionPrefix+"3.rebuild") {
+	if settings := s.world.RebuildSettings(); !strings.Contains(strings.Join(settings, " "), broker.DemotionPrefix+"3-rebuild") {
 		s.fatalf("broker 3 is not demoted: %v", settings)
 	}
 	if out := s.stdout("topic reassign --remove-throttles --yes"); !strings.Contains(out, "no throttles found") {
 		s.fatalf("the rebuild's throttle counts as a leftover: %s", out)
 	}
 	s.wantUpToRepair()
+}
+
+// kafka-reassign-partitions.sh --verify deletes the throttled replicas of its topics.
+func TestRebuild_SurvivesErasedLists(t *testing.T) {
+	s := newThrottled(t, "plain:1")
+	s.must("empty:m3 wait")
+	s.killAtStart("repair --no-verify --yes")
+	s.world.SetConfig("orders", broker.FollowerReplicas, "")
+	if out := s.stdout("topic reassign --remove-throttles --yes"); !strings.Contains(out, "no throttles found") {
+		s.fatalf("the rebuild's rate counts as a leftover: %s", out)
+	}
+	relisted := false
+	s.execute(t, commands["up"], interruption{}, func(_ int, killed func() *session) {
+		relisted = relisted || killed().world.Config("orders", broker.FollowerReplicas) != ""
+	})
+	if !relisted {
+		s.fatalf("the lagging replicas were not throttled again")
+	}
+	s.wantUpToRepair()
+}
+
+func TestRebuild_EndsALegacyRecord(t *testing.T) {
+	s := newThrottled(t, "plain:1")
+	s.world.SetConfig("", broker.FollowerRate, declaredRate)
+	s.world.SetConfig("", "weir.demoted.3.rebuild.1.d2Vpcg.", "true")
+	s.world.SetConfig("orders", broker.FollowerReplicas, broker.RebuildMarker+"8,0:3,1:3,2:3")
+	s.must("ops-repair")
+	s.wantConfig("", "weir.demoted.3.rebuild.1.d2Vpcg.", "")
+	s.wantConfig("", broker.FollowerRate, "")
 }
 
 func TestRebuild_ChangesOnlyItsOwnRate(t *testing.T) {
@@ -124,11 +153,11 @@ func TestRebuild_PreservesOtherThrottles(t *testing.T) {
 func TestRebuild_KeepsAMaintenance(t *testing.T) {
 	s := newThrottled(t, "plain:1")
 	maintenance := cluster.Demotion{Broker: 3, Kind: cluster.Maintenance, Since: time.Unix(1, 0)}.Setting()
-	s.world.SetConfig("", maintenance, "true")
+	s.world.SetConfig("", maintenance, "0")
 	if s.must("empty:m3 wait up"); !s.last.succeeded || s.traced("is reassigned to [3") {
 		s.fatalf("got %q, want broker 3 to stay demoted", s.last.message)
 	}
-	s.wantConfig("", maintenance, "true")
+	s.wantConfig("", maintenance, "0")
 }
 
 func TestRebuild_ProceedsWithoutThrottle(t *testing.T) {

@@ -40,7 +40,7 @@ type stackFile struct {
 	static, implicitIDs bool
 	// These keys have their defaults if they are 0. replicas declares declaredTopic.
 	port, cleanerThreads, ensembleSize, replicas int
-	rebuildThrottle                              string
+	rebuildThrottle, followerRate                string
 	// hookDir, if set, declares a healthy period and both hooks; see [stackFile.addPacing].
 	hookDir string
 	// successors maps each replaced machine to its replacement.
@@ -159,6 +159,9 @@ func (f stackFile) config() map[string]any {
 	config := map[string]any{}
 	if f.cleanerThreads > 0 {
 		config["log.cleaner.threads"] = 1 + f.cleanerThreads
+	}
+	if f.followerRate != "" {
+		config["follower.replication.throttled.rate"] = f.followerRate
 	}
 	if f.static {
 		var voters []string

@@ -39,6 +39,7 @@ To resume, run the same command again.`,
 	k := app.ConsentFlags(c)
 	format := app.OutputFlag(c)
 	f.add(c, defaultThrottle, "maximum copy rate per broker", "number of replicas to move at a time")
+	f.addDiskLimit(c)
 	c.Flags().StringSliceVar(&empty, "empty", nil, "drain this log `directory` on every broker that has it")
 	app.Selects(c.Flags(), "empty")
 	c.RunE = func(c *cobra.Command, _ []string) error {
@@ -63,7 +64,7 @@ func (a commands) balance(ctx context.Context, logs runlog.Dir, name string, run
 	if err != nil {
 		return err
 	}
-	reassign.MarkCordoned(view, disks)
+	run.LimitDisks(view, disks)
 	for machine, id := range run.Session.Cluster.Kafka.Brokers {
 		if _, responded := disks[id]; !responded {
 			a.Console.Warn(fmt.Sprintf("broker %d on %s is unavailable; skipping its log directories", id, machine))

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -16,6 +17,7 @@ import (
 	"weir/ops/internal/exit"
 	"weir/ops/internal/topics/config"
 	"weir/ops/internal/ui/table"
+	"weir/provision/broker"
 	"weir/provision/kafka/expiry"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
@@ -226,6 +228,9 @@ func (a commands) showSetting(target config.Subject, now config.Setting, change 
 		after = "(unset)"
 	}
 	fmt.Fprintf(a.Console.Out, "%s: %s: %s (%s) -> %s\n", target, now.Name, table.Clean(now.Value), now.Source, after)
+	if set && slices.Contains(broker.BrokerThrottles, now.Name) {
+		a.Console.Warn("`ops verify` fails on an undeclared throttle while no replicas move; to keep a replication rate, declare it under kafka.config (docs/topics.md#replication-throttles)")
+	}
 	if set && (now.Source == "file" && now.Value != after || now.File != "" && now.File != after) {
 		a.Console.Note(now.Name + " is also set in server.properties; the next `ops up` will revert this change unless you add it to kafka.config in the stack file")
 	}

@@ -3,17 +3,20 @@ package topics
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 
 	"weir/ops/internal/app"
 	"weir/ops/internal/connection"
+	"weir/provision/broker"
 	"weir/provision/inventory"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/demotion"
 	"weir/provision/phrase"
 )
 
-// EnforceDemotions demotes the brokers in maintenance in the topics that were created since the last command. It does nothing
-// if no broker reports a demotion, and leaves an unreachable cluster to the health checks.
+// EnforceDemotions demotes the brokers in maintenance in the topics that were created since the last command, and updates the
+// cordons of brokers that were down. It leaves an unreachable cluster to the health checks.
 func EnforceDemotions(ctx context.Context, a *app.App, c inventory.Cluster) error {
 	s, err := connection.Open(ctx, c, a.Connection())
 	if err != nil {
@@ -23,7 +26,7 @@ func EnforceDemotions(ctx context.Context, a *app.App, c inventory.Cluster) erro
 	if c.Kafka == nil {
 		return nil
 	}
-	if found, _ := s.Demotions(ctx, s.BrokerAddresses()); len(found) == 0 {
+	if found, err := s.Demotions(ctx, s.BrokerAddresses()); err != nil || len(found) == 0 && !hasMaintenanceCordon(s.Cordons(ctx, s.BrokerAddresses())) {
 		return nil
 	}
 	admin, err := s.Admin(ctx)
@@ -32,12 +35,18 @@ func EnforceDemotions(ctx context.Context, a *app.App, c inventory.Cluster) erro
 	}
 	defer admin.Close()
 	view, err := admin.View(ctx)
-	if err != nil || len(demotion.Pending(view)) == 0 {
+	if err == nil && len(demotion.Pending(view)) > 0 {
+		defer a.Journal(ctx, "move leadership off demoted brokers")()
+		view, err = commands{a}.enforceDemotions(ctx, admin, view)
+	}
+	if err != nil {
 		return err
 	}
-	defer a.Journal(ctx, "move leadership off demoted brokers")()
-	_, err = commands{a}.enforceDemotions(ctx, admin, view)
-	return err
+	return demotion.UpdateCordons(ctx, admin, view)
+}
+
+func hasMaintenanceCordon(cordons map[int32]broker.Cordon) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(cordons)), func(c broker.Cordon) bool { return c.ForMaintenance })
 }
 
 // enforceDemotions carries out the demotions that are pending in view, and returns the resulting view.

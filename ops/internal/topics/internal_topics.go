@@ -2,14 +2,12 @@ package topics
 
 import (
 	"context"
-	"maps"
 	"slices"
 
 	"weir/jobs/clientcert"
 	jobs "weir/jobs/cluster"
 	"weir/ops/internal/app"
 	"weir/ops/internal/topics/reassign"
-	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 )
 
@@ -33,7 +31,7 @@ func ReplicateInternal(ctx context.Context, a *app.App) error {
 			return d, nil, err
 		}
 		k := run.Session.Cluster.Kafka
-		wish := reassign.Request{Replicas: min(InternalReplicas, len(k.Brokers)), Kafka: kafka.VersionOrDefault(k.Version), Declared: slices.Collect(maps.Values(k.Brokers))}
+		wish := reassign.Request{Replicas: min(InternalReplicas, len(k.Brokers))}
 		for _, name := range view.TopicNames() {
 			if (view.Topics[name].Internal || name == clientcert.Topic || name == jobs.CheckTopic) && slices.ContainsFunc(view.Of(name), func(p cluster.Partition) bool { return len(p.Replicas) < wish.Replicas }) {
 				wish.Topics = append(wish.Topics, name)
@@ -42,7 +40,7 @@ func ReplicateInternal(ctx context.Context, a *app.App) error {
 		if len(wish.Topics) == 0 {
 			return d, nil, nil
 		}
-		moves, err := reassign.Plan(view, wish)
+		moves, err := reassign.Plan(view, newRequest(ctx, run, view, wish))
 		d.Moves = slices.DeleteFunc(moves, func(m reassign.Move) bool { return len(m.To) <= len(m.From) })
 		return d, nil, err
 	})

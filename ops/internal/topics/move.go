@@ -56,9 +56,12 @@ func (a commands) movePhases(ctx context.Context, run reassign.Run, d reassign.D
 			return passes()
 		}
 		if levels, err := admin.FinalizedLevels(ctx); err != nil || levels[kafka.MetadataVersion] < kafka.CordonLevel {
-			return passes()
+			if err := passes(); err != nil {
+				return err
+			}
+			return reassign.KeepDrained(ctx, admin)
 		}
-		return run.WhileCordoned(ctx, passes)
+		return run.WhileCordoned(ctx, admin, passes)
 	})
 }
 
@@ -154,7 +157,7 @@ func stillKnown(view cluster.View, drained []int32) []int32 {
 // showPlan returns the document of a plan that drains the given brokers.
 func showPlan(view cluster.View, moves []reassign.Move, sizes map[int32]topic.Disk, drained []int32) reassign.Document {
 	d := reassign.Show(view, moves, sizes)
-	d.Warnings = append(d.Warnings, reassign.CordonWarnings(view, drained)...)
+	d.Warnings = append(d.Warnings, reassign.PlacementWarnings(view, moves, drained)...)
 	return d
 }
 

@@ -17,6 +17,7 @@ import (
 	"weir/ops/internal/topics/reassign"
 	"weir/ops/internal/topics/topic"
 	"weir/ops/internal/ui/table"
+	"weir/provision/broker"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
@@ -37,6 +38,8 @@ const (
 type moveFlags struct {
 	throttle int64 // bytes per second
 	batch    int
+	// maxDiskUsage is in percent.
+	maxDiskUsage int
 	// batchSet reports whether --batch was given, which makes it a hard limit on the batch size.
 	batchSet func() bool
 }
@@ -53,10 +56,30 @@ func (f *moveFlags) add(c *cobra.Command, rate int64, throttle, batch string) {
 	f.batchSet = func() bool { return c.Flags().Changed("batch") }
 }
 
+func (f *moveFlags) addDiskLimit(c *cobra.Command) {
+	c.Flags().IntVar(&f.maxDiskUsage, "max-disk-usage", 100*broker.MaxDiskUsage, "fill no disk beyond this `percentage`")
+}
+
+// newRequest returns w with the cluster's version, brokers and disks.
+func newRequest(ctx context.Context, run reassign.Run, view cluster.View, w reassign.Request) reassign.Request {
+	k := run.Session.Cluster.Kafka
+	w.Kafka, w.Declared = kafka.VersionOrDefault(k.Version), slices.Collect(maps.Values(k.Brokers))
+	var failed map[int32]error
+	w.Disks, failed = topic.Sizes(ctx, run.Session, view.Brokers)
+	for _, id := range slices.Sorted(maps.Keys(failed)) {
+		run.Warn(fmt.Sprintf("cannot check the free disk space of broker %d: %v", id, failed[id]))
+	}
+	run.LimitDisks(view, w.Disks)
+	return w
+}
+
 // withReassignment opens a session for a reassignment and calls do with it and the run log directory.
 func (a commands) withReassignment(ctx context.Context, f moveFlags, output app.Format, do func(logs runlog.Dir, name string, run reassign.Run) error) error {
 	if f.batch < 1 {
 		return exit.Usage(errors.New("--batch must be at least 1"))
+	}
+	if f.maxDiskUsage < 0 || f.maxDiskUsage > 100 {
+		return exit.Usage(errors.New("--max-disk-usage must be a percentage of at most 100"))
 	}
 	logs, name, err := a.RunLogs()
 	if err != nil {
@@ -71,7 +94,7 @@ func (a commands) withReassignment(ctx context.Context, f moveFlags, output app.
 		return err
 	}
 	run := reassign.Run{
-		Session: s, Rate: f.throttle, Batch: f.batch,
+		Session: s, Rate: f.throttle, Batch: f.batch, MaxDiskUsage: float64(f.maxDiskUsage) / 100,
 		OnResult: a.Println, OnProgress: a.Console.Progress, Warn: a.Console.Warn,
 	}
 	if !f.batchSet() {
@@ -100,11 +123,11 @@ again. The command does not start while another tool is reassigning partitions.
 
 The replication lag of each batch is reported. If the throttle is too low for the write rate, a
 warning suggests a higher value. Deleted topics are skipped, moves to a broker that stays down are
-cancelled, and cordoned brokers receive no replicas.
+cancelled, and brokers that are cordoned, or drained for maintenance, receive no replicas.
 
 With --remove-broker and no topics, all topics are moved, including internal ones. On Kafka 4.3 and
-later, the broker is cordoned during the drain. Any partitions that are assigned to the broker during
-the drain are moved too.
+later, the broker is cordoned during the drain, or until its maintenance ends. Any partitions that are
+assigned to the broker during the drain are moved too.
 
 --remove-throttles moves no replicas. If no reassignment is in progress, it removes throttles left
 behind by other tools, such as kafka-reassign-partitions.sh when --verify was not run. It keeps
@@ -122,6 +145,7 @@ cordons and any throttles declared in the stack file.`,
 	c.Flags().Int32SliceVar(&w.Remove, "remove-broker", nil, "move all replicas off these brokers")
 	c.Flags().IntVar(&w.Replicas, "replication-factor", 0, "new number of replicas per partition")
 	f.add(c, defaultThrottle, "maximum replication rate per broker", "number of partitions to move at a time")
+	f.addDiskLimit(c)
 	c.Flags().BoolVar(&leftover, "remove-throttles", false, "remove leftover throttles from all brokers and topics, if no reassignment is in progress")
 	for _, wish := range []string{"to", "remove-broker", "replication-factor"} {
 		c.MarkFlagsMutuallyExclusive("remove-throttles", wish)
@@ -190,7 +214,7 @@ func (a commands) reassign(ctx context.Context, logs runlog.Dir, name string, ru
 	if err != nil {
 		return err
 	}
-	w.Kafka, w.Declared = kafka.VersionOrDefault(run.Session.Cluster.Kafka.Version), slices.Collect(maps.Values(run.Session.Cluster.Kafka.Brokers))
+	w = newRequest(ctx, run, view, w)
 	moves, err := reassign.Plan(view, w)
 	if err != nil {
 		return asUsageError(err)
@@ -201,7 +225,7 @@ func (a commands) reassign(ctx context.Context, logs runlog.Dir, name string, ru
 		a.showWarnings(d)
 		return a.showStructured(f, d)
 	}
-	if err := a.showMoves(ctx, run, view, moves, f); err != nil {
+	if err := a.showMoves(showPlan(view, moves, w.Disks, run.Drain), f); err != nil {
 		return err
 	}
 	for _, t := range newReplicationFactor(run.Session.Cluster, moves, w) {
@@ -218,7 +242,9 @@ func (a commands) reassign(ctx context.Context, logs runlog.Dir, name string, ru
 	}
 	return a.LogRun(ctx, logs, name, func(log *runlog.Log) error {
 		log.AddSecrets(run.Session.Cluster.Secrets()...)
-		return a.move(ctx, run, moves, remainderOf(w), log)
+		return a.move(ctx, run, moves, func(ctx context.Context, view cluster.View) ([]reassign.Move, error) {
+			return remainderOf(newRequest(ctx, run, view, w))(ctx, view) // the moves have changed the free space
+		}, log)
 	})
 }
 
@@ -275,9 +301,7 @@ func (a commands) showStructured(f app.Format, data any) error {
 	return a.Show(f, data, nil)
 }
 
-func (a commands) showMoves(ctx context.Context, run reassign.Run, view cluster.View, moves []reassign.Move, f app.Format) error {
-	sizes, _ := topic.Sizes(ctx, run.Session, view.Brokers) // best effort; sizes are only displayed
-	d := showPlan(view, moves, sizes, run.Drain)
+func (a commands) showMoves(d reassign.Document, f app.Format) error {
 	defer a.showWarnings(d)
 	return a.Show(f, d, func(w io.Writer, style table.Style) error { return reassign.Write(w, d, style) })
 }
@@ -309,11 +333,11 @@ func ChangeReplicas(ctx context.Context, a *app.App, names []string) error {
 		if err != nil {
 			return err
 		}
-		moves, err := toDeclared(view, run, names)
+		moves, err := toDeclared(ctx, view, run, names)
 		if err != nil || len(moves) == 0 {
 			return err
 		}
-		c.showWarnings(reassign.Show(view, moves, nil))
+		c.showWarnings(showPlan(view, moves, nil, nil))
 		return c.move(ctx, run, moves, nil, a.Log())
 	})
 }
@@ -341,7 +365,7 @@ func UnfinishedReplicaChanges(logs runlog.Dir, c inventory.Cluster) (names []str
 }
 
 // toDeclared plans the moves for topics whose replication factor differs from the declared one.
-func toDeclared(view cluster.View, run reassign.Run, names []string) (moves []reassign.Move, err error) {
+func toDeclared(ctx context.Context, view cluster.View, run reassign.Run, names []string) (moves []reassign.Move, err error) {
 	byNumber := map[int][]string{}
 	for _, t := range run.Session.Cluster.Topics {
 		other := func(p cluster.Partition) bool { return len(p.Replicas) != int(t.ReplicationFactor) }
@@ -350,8 +374,7 @@ func toDeclared(view cluster.View, run reassign.Run, names []string) (moves []re
 		}
 	}
 	for _, n := range slices.Sorted(maps.Keys(byNumber)) {
-		wish := reassign.Request{Topics: byNumber[n], Replicas: n, Kafka: kafka.VersionOrDefault(run.Session.Cluster.Kafka.Version), Declared: slices.Collect(maps.Values(run.Session.Cluster.Kafka.Brokers))}
-		planned, err := reassign.Plan(view, wish)
+		planned, err := reassign.Plan(view, newRequest(ctx, run, view, reassign.Request{Topics: byNumber[n], Replicas: n}))
 		if err != nil {
 			return nil, fmt.Errorf("change the replication factor to %d: %w", n, err)
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"maps"
+	"path/filepath"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -15,8 +16,10 @@ import (
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/topics/config"
+	"weir/ops/internal/topics/reassign"
 	"weir/ops/internal/ui/table"
 	"weir/ops/internal/up/drift"
+	"weir/provision/broker"
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
 )
@@ -77,9 +80,13 @@ func (a commands) undeclared(ctx context.Context, s *drive.Stack, resources []dr
 	if err != nil || cluster.Kafka == nil || !kafka.VersionOrDefault(cluster.Kafka.Version).Features.Has(app.AdminFeatures) { // any problem already appears in the drift report
 		return nil
 	}
+	records := filepath.Dir(string(s.Project.Runs(s.Name)))
 	err = a.WithSession(ctx, app.ReadTimeout, func(ctx context.Context, s *connection.Session) error {
 		made, err := config.Undeclared(ctx, s, drift.Settings(resources, *cluster.Kafka))
 		for _, one := range made {
+			if one.Name == broker.Cordoned && one.Value == broker.AllLogDirs && reassign.OwnsCordon(ctx, s, records, one.Of.Broker) {
+				continue
+			}
 			all = append(all, drift.Difference{Component: kafka.Component, Kind: drift.Setting, Target: one.Name, Found: one.Value + " on " + one.Of.String(), Expected: drift.UndeclaredSetting})
 		}
 		undeclaredQuotas, unknown := limits(ctx, s, drift.Quotas(resources))

@@ -29,8 +29,8 @@ func TestAssignNewPartitions_PrefersLeastLoadedBrokers(t *testing.T) {
 		{"a cordoned broker gets none", View{Brokers: three, Cordons: map[int32]broker.Cordon{2: {All: true}}, Partitions: of([]int32{0, 1})}, 2, "[[1 0] [0 1]]"},
 		{"a broker is down", View{Brokers: map[int32]string{0: "a", 1: "b"}, Partitions: of([]int32{0, 1, 2})}, 1, "[]"},
 	} {
-		if got := fmt.Sprint(c.view.assignNewPartitions("t", c.more)); got != c.want {
-			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
+		if got, err := c.view.assignNewPartitions("t", c.more, true); err != nil || fmt.Sprint(got) != c.want {
+			t.Errorf("%s: got %v, %v, want %s", c.name, got, err, c.want)
 		}
 	}
 }

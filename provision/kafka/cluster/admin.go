@@ -293,12 +293,8 @@ func (a *Admin) Client(ctx context.Context, response time.Duration) (sarama.Clie
 // CreateAssigned creates a topic with an explicit replica assignment: a list of broker IDs for each partition,
 // starting with the preferred leader.
 func (a *Admin) CreateAssigned(ctx context.Context, name string, assignment [][]int32, config map[string]string) error {
-	detail := &sarama.TopicDetail{ // the counts must be -1 when an assignment is given
-		NumPartitions: -1, ReplicationFactor: -1, ReplicaAssignment: map[int32][]int32{}, ConfigEntries: map[string]*string{},
-	}
-	for i, replicas := range assignment {
-		detail.ReplicaAssignment[int32(i)] = replicas
-	}
+	detail := &sarama.TopicDetail{ConfigEntries: map[string]*string{}}
+	setAssignment(detail, assignment)
 	for k, v := range config {
 		detail.ConfigEntries[k] = &v
 	}

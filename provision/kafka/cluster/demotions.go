@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/base64"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,8 +29,7 @@ const (
 
 // Demotion records that a broker must lead only partitions that no other replica can lead. Package demotion acts on it.
 //
-// It is stored as a cluster-wide dynamic broker setting, which Kafka accepts although it does not know the name. Kafka
-// never returns the value of an unknown setting, so the name holds all fields.
+// It is stored as a cluster-wide dynamic broker setting. The value holds Drained, and the name all other fields.
 type Demotion struct {
 	// Broker is the broker ID.
 	Broker int32 `json:"broker"`
@@ -41,27 +41,54 @@ type Demotion struct {
 	Since time.Time `json:"since"`
 	// Reason is the operator's explanation. It can be empty.
 	Reason string `json:"reason"`
+	// Drained is true if the broker has been empty during its maintenance. It then receives no replicas.
+	Drained bool `json:"drained,omitempty"`
 }
+
+// The values of a record.
+const (
+	notDrainedValue = "0"
+	drainedValue    = "1"
+)
 
 // Setting returns the name of the dynamic setting. It has only characters that kafka-configs.sh accepts.
 func (d Demotion) Setting() string {
-	encode := base64.RawURLEncoding.EncodeToString
-	return fmt.Sprintf("%s%d.%s.%d.%s.%s", broker.DemotionPrefix, d.Broker, d.Kind, d.Since.Unix(), encode([]byte(d.By)), encode([]byte(d.Reason)))
+	return fmt.Sprintf("%s%d-%s-%d-%s%s", broker.DemotionPrefix, d.Broker, d.Kind, d.Since.Unix(), encodeText(d.By+"\n"+d.Reason), broker.RecordSuffix)
+}
+
+// legacySetting returns the name that earlier versions used.
+func (d Demotion) legacySetting() string {
+	return fmt.Sprintf("%s%d.%s.%d.%s.%s", broker.LegacyDemotionPrefix, d.Broker, d.Kind, d.Since.Unix(), encodeText(d.By), encodeText(d.Reason))
+}
+
+func encodeText(text string) string { return base64.RawURLEncoding.EncodeToString([]byte(text)) }
+
+func decodeText(encoded string) string {
+	text, _ := base64.RawURLEncoding.DecodeString(encoded)
+	return string(text)
+}
+
+// parseDemotion reads the name of a record in either format.
+func parseDemotion(name string) (d Demotion, valid bool) {
+	fields := strings.SplitN(strings.TrimSuffix(strings.TrimPrefix(name, broker.DemotionPrefix), broker.RecordSuffix), "-", 4)
+	if legacy := strings.Split(strings.TrimPrefix(name, broker.LegacyDemotionPrefix), "."); strings.HasPrefix(name, broker.LegacyDemotionPrefix) && len(legacy) == 5 {
+		fields, d.By, d.Reason = legacy, decodeText(legacy[3]), decodeText(legacy[4])
+	} else if len(fields) == 4 {
+		d.By, d.Reason, _ = strings.Cut(decodeText(fields[3]), "\n")
+	} else {
+		return d, false
+	}
+	// An invalid field results in a different name.
+	id, _ := strconv.ParseInt(fields[0], 10, 32)
+	since, _ := strconv.ParseInt(fields[2], 10, 36)
+	d.Broker, d.Kind, d.Since = int32(id), DemotionKind(fields[1]), time.Unix(since, 0).UTC()
+	return d, name == d.Setting() || name == d.legacySetting()
 }
 
 // ParseDemotions is the inverse of [Demotion.Setting]. It ignores other names, and sorts by broker and time.
 func ParseDemotions(settings []string) (all []Demotion) {
 	for _, name := range settings {
-		fields := strings.Split(strings.TrimPrefix(name, broker.DemotionPrefix), ".")
-		if len(fields) != 5 {
-			continue
-		}
-		// An invalid field results in a different name.
-		id, _ := strconv.ParseInt(fields[0], 10, 32)
-		since, _ := strconv.ParseInt(fields[2], 10, 36)
-		by, _ := base64.RawURLEncoding.DecodeString(fields[3])
-		reason, _ := base64.RawURLEncoding.DecodeString(fields[4])
-		if d := (Demotion{int32(id), DemotionKind(fields[1]), string(by), time.Unix(since, 0).UTC(), string(reason)}); d.Setting() == name {
+		if d, valid := parseDemotion(name); valid {
 			all = append(all, d)
 		}
 	}
@@ -70,6 +97,21 @@ func ParseDemotions(settings []string) (all []Demotion) {
 	})
 	return all
 }
+
+// DemotionsOf is like [ParseDemotions] for the cluster-wide [broker.ConfigResult.Records], and also reads their values.
+func DemotionsOf(records map[string]string) []Demotion {
+	all := ParseDemotions(slices.Collect(maps.Keys(records)))
+	for i, d := range all {
+		all[i].Drained = records[d.Setting()] == drainedValue
+	}
+	return all
+}
+
+// InMaintenance reports whether an operator has demoted a broker.
+func (v View) InMaintenance(id int32) bool { _, is := v.Demotion(id, Maintenance); return is }
+
+// Drained reports whether a broker is in maintenance and has been drained.
+func (v View) Drained(id int32) bool { d, _ := v.Demotion(id, Maintenance); return d.Drained }
 
 // Demoted reports whether a broker has a demotion of any kind.
 func (v View) Demoted(id int32) bool {
@@ -104,17 +146,21 @@ func ReadDemotions(b *sarama.Broker) ([]Demotion, error) {
 	if err != nil {
 		return nil, err
 	}
-	return ParseDemotions(results[0].Demotions), results[0].Err
+	return DemotionsOf(results[0].Records), results[0].Err
 }
 
 // RecordDemotion stores a demotion. It changes no leader, and the brokers learn of it asynchronously.
 func (a *Admin) RecordDemotion(ctx context.Context, d Demotion) error {
-	return a.alterDefaults(ctx, fmt.Sprintf("recording the demotion of broker %d", d.Broker), broker.Change{Set: map[string]string{d.Setting(): "true"}})
+	change := broker.Change{Set: map[string]string{d.Setting(): notDrainedValue}}
+	if d.Drained { // replaces an existing record
+		change.Set[d.Setting()], change.Unset = drainedValue, []string{d.legacySetting()}
+	}
+	return a.alterDefaults(ctx, fmt.Sprintf("recording the demotion of broker %d", d.Broker), change)
 }
 
 // DeleteDemotion is the inverse of [Admin.RecordDemotion].
 func (a *Admin) DeleteDemotion(ctx context.Context, d Demotion) error {
-	return a.alterDefaults(ctx, fmt.Sprintf("deleting the demotion of broker %d", d.Broker), broker.Change{Unset: []string{d.Setting()}})
+	return a.alterDefaults(ctx, fmt.Sprintf("deleting the demotion of broker %d", d.Broker), broker.Change{Unset: []string{d.Setting(), d.legacySetting()}})
 }
 
 func (a *Admin) alterDefaults(ctx context.Context, what string, c broker.Change) error {

@@ -181,7 +181,7 @@ func (v *View) readSettings(b *sarama.Broker, version kafka.Version) error {
 	if err != nil {
 		return err
 	}
-	v.Demotions = ParseDemotions(results[0].Demotions)
+	v.Demotions = DemotionsOf(results[0].Records)
 	minISR := map[string]int{}
 	for _, a := range results[1:] {
 		if a.Err != nil {

@@ -3,11 +3,132 @@ package cluster
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
+	"github.com/IBM/sarama"
+
+	"weir/provision/broker"
 	"weir/provision/hint"
+	"weir/provision/kafka"
+	"weir/provision/phrase"
+	"weir/provision/timeout"
 )
+
+// Excluded reports whether a broker must not receive replicas, because it is cordoned, or drained for maintenance. Together with
+// [View.Avoided], it is the rule for every replica that weir places.
+func (v View) Excluded(id int32) bool { return v.Cordoned(id) || v.Drained(id) }
+
+// Avoided reports whether a broker receives replicas only if the replication factor or the racks require it.
+func (v View) Avoided(id int32) bool { return v.InMaintenance(id) || v.NearlyFull[id] }
+
+// Assignable returns the sorted ids of the live brokers that an assignment may name.
+func (v View) Assignable() []int32 {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(v.Brokers)), v.Excluded)
+}
+
+// ExclusionError states why a broker is [View.Excluded], with a hint on how to end that.
+func (v View) ExclusionError(id int32) error {
+	if v.Drained(id) {
+		return hint.Wrap(fmt.Errorf("broker %d is drained and in maintenance", id), "once the work is done, end the maintenance that `ops status` shows (docs/machines.md#maintenance)")
+	}
+	return hint.Wrap(fmt.Errorf("broker %d is cordoned", id), "if the cordon is no longer needed, run `ops config set broker %d --unset %s`", id, broker.Cordoned)
+}
+
+// MarkNearlyFull fills in v.NearlyFull. One log directory is enough, because Kafka chooses among them regardless of free space.
+func (v *View) MarkNearlyFull(disks map[int32]broker.Disk) {
+	v.NearlyFull = map[int32]bool{}
+	for id, disk := range disks {
+		v.NearlyFull[id] = slices.ContainsFunc(disk.Dirs, func(dir broker.Dir) bool {
+			return dir.TotalBytes > 0 && dir.Room() == 0 && !slices.Contains(v.Cordons[id].Dirs, dir.Path)
+		})
+	}
+}
+
+// readPlacement fills in the cordons and the nearly full brokers. An unreachable broker counts as neither.
+func (a *Admin) readPlacement(ctx context.Context, v *View) {
+	a.ReadCordons(ctx, v)
+	ctx, cancel := timeout.Limit(ctx, placementTimeout)
+	defer cancel()
+	disks, _ := broker.QueryAll(ctx, a.access.Config(ctx), v.Brokers, func(_ int32, b *sarama.Broker) (broker.Disk, error) { return broker.ReadDirs(b) })
+	v.MarkNearlyFull(disks)
+}
+
+// candidates returns the brokers for new partitions with the given number of replicas. It includes the nearly full brokers, and then
+// those in maintenance, only if the others are too few or span too few racks.
+func (v View) candidates(replicas int) []int32 {
+	all := v.Assignable()
+	for _, avoided := range []func(int32) bool{v.Avoided, v.InMaintenance} {
+		if rest := slices.DeleteFunc(slices.Clone(all), avoided); len(rest) >= replicas && v.countRacks(rest) >= min(replicas, v.countRacks(all)) {
+			return rest
+		}
+	}
+	return all
+}
+
+func (v View) countRacks(brokers []int32) int {
+	racks := map[string]bool{}
+	for _, id := range brokers {
+		racks[v.Racks[id]] = true
+	}
+	return len(racks)
+}
+
+// restricts reports whether Kafka's own assignment of new partitions could break the rule. Kafka knows only of cordons.
+func (v View) restricts(replicas int) bool {
+	return slices.ContainsFunc(v.Demotions, func(d Demotion) bool { return d.Drained }) || len(v.candidates(replicas)) < len(v.Assignable())
+}
+
+// assignNewTopics returns an assignment or an error for each topic. The assignment is nil if Kafka may choose it, and for a topic
+// that exists.
+func (a *Admin) assignNewTopics(ctx context.Context, topics []kafka.Topic) (assignments [][][]int32, errs []error) {
+	assignments, errs = make([][][]int32, len(topics)), make([]error, len(topics))
+	v, err := a.viewForNewTopics(ctx, topics)
+	if err != nil {
+		return assignments, slices.Repeat([]error{err}, len(topics))
+	}
+	for i, t := range topics {
+		if _, exists := v.Topics[t.Name]; !exists && t.Partitions > 0 && t.ReplicationFactor > 0 && v.restricts(int(t.ReplicationFactor)) {
+			assignments[i], errs[i] = v.assign(t.Name, int(t.Partitions), int(t.ReplicationFactor), a.version.UsesKRaft())
+			for _, replicas := range assignments[i] { // counts as load for the next topic
+				v.Partitions = append(v.Partitions, Partition{Topic: t.Name, Replicas: replicas})
+			}
+		}
+	}
+	return assignments, errs
+}
+
+// viewForNewTopics omits the topics unless the placement of one of the given ones is restricted.
+func (a *Admin) viewForNewTopics(ctx context.Context, topics []kafka.Topic) (View, error) {
+	v, err := query(ctx, a, "fetching cluster metadata", func(client sarama.Client, _ sarama.ClusterAdmin) (v View, _ error) {
+		b, err := client.Controller()
+		if err != nil {
+			return v, err
+		}
+		resp, err := b.GetMetadata(broker.MetadataWithoutTopics(a.access.Version))
+		if err != nil || len(resp.Brokers) < 2 { // there is no choice
+			return v, err
+		}
+		resp.Topics = nil
+		v = ViewOf(resp)
+		if v.Demotions, err = ReadDemotions(b); errors.Is(err, sarama.ErrClusterAuthorizationFailed) { // as in any other view
+			err = nil
+		}
+		return v, err
+	})
+	if err != nil {
+		return v, err
+	}
+	a.readPlacement(ctx, &v)
+	if !slices.ContainsFunc(topics, func(t kafka.Topic) bool { return v.restricts(int(t.ReplicationFactor)) }) {
+		return v, nil
+	}
+	all, err := a.View(ctx)
+	all.Cordons, all.NearlyFull = v.Cordons, v.NearlyFull
+	return all, err
+}
 
 // checkNotMoving returns an error if a partition of the topic is being reassigned. A KRaft controller requires as many replicas for
 // new partitions as an existing one lists, which includes those that it is about to lose. Call it after reading the replicas.
@@ -23,49 +144,70 @@ func (a *Admin) checkNotMoving(ctx context.Context, topic string, partitions int
 	return err
 }
 
-// assignNewPartitions returns the replica assignment for new partitions of a topic, with the preferred leader
-// first. It favors distinct racks and the brokers with the fewest replicas of the topic. Kafka's default
-// assignment continues from the first partition, which can leave a broker with none. The result is nil if too
-// few brokers are running, so that Kafka reports the error itself.
-func (v View) assignNewPartitions(topic string, partitions int) [][]int32 {
-	leads, replicas, all := map[int32]int{}, map[int32]int{}, map[int32]int{}
-	factor := 0
+// assignNewPartitions returns the replica assignment for more partitions of a topic. Kafka's default assignment continues from the
+// first partition, which can leave a broker with none. The result is nil if too few brokers are running and Kafka may choose.
+func (v View) assignNewPartitions(topic string, partitions int, kraft bool) ([][]int32, error) {
+	existing := v.Of(topic)
+	if len(existing) == 0 {
+		return nil, nil
+	}
+	factor := len(existing[0].Replicas) // as Kafka requires
+	if factor > len(v.Assignable()) && !v.restricts(factor) {
+		return nil, nil
+	}
+	return v.assign(topic, partitions, factor, kraft)
+}
+
+// assign returns the replicas of new partitions, with the preferred leader first and the demoted brokers last. It favors distinct
+// racks and the brokers with the fewest replicas of the topic. Like a KRaft controller, it uses brokers that are down as a last resort.
+func (v View) assign(topic string, partitions, factor int, kraft bool) (added [][]int32, _ error) {
+	leads, replicas, all, allLeads := map[int32]int{}, map[int32]int{}, map[int32]int{}, map[int32]int{}
+	count := func(of string, assigned []int32) {
+		for i, id := range assigned {
+			first := 1 - min(i, 1)
+			if all[id], allLeads[id] = all[id]+1, allLeads[id]+first; of == topic {
+				replicas[id], leads[id] = replicas[id]+1, leads[id]+first
+			}
+		}
+	}
 	for _, p := range v.Partitions {
-		for i, id := range p.Replicas {
-			all[id]++
-			if p.Topic != topic {
-				continue
-			}
-			replicas[id]++
-			if i == 0 {
-				leads[id]++
-			}
-			factor = max(factor, i+1)
+		count(p.Topic, p.Replicas)
+	}
+	pool := v.candidates(factor)
+	for _, id := range slices.Sorted(maps.Keys(all)) {
+		if kraft && len(pool) > 0 && len(pool) < factor && !v.Registered(id) && !v.Excluded(id) {
+			pool = append(pool, id)
 		}
 	}
-	if factor == 0 || factor > len(v.Assignable()) {
-		return nil
+	if len(pool) < factor {
+		return nil, v.tooFewBrokers(topic, factor)
 	}
-	var added [][]int32
+	unfit := map[bool]int{true: 1}
 	for range partitions {
-		var to []int32
-		for range factor {
-			free := slices.DeleteFunc(v.Assignable(), func(id int32) bool { return slices.Contains(to, id) })
-			id := slices.MinFunc(free, func(a, b int32) int {
-				first := 0
-				if len(to) == 0 {
-					first = cmp.Compare(leads[a], leads[b])
-				}
-				return cmp.Or(first, cmp.Compare(v.sameRackCount(a, to), v.sameRackCount(b, to)), cmp.Compare(replicas[a], replicas[b]), cmp.Compare(all[a], all[b]), cmp.Compare(a, b))
-			})
-			to = append(to, id)
-			replicas[id]++
-			all[id]++
+		to := []int32{slices.MinFunc(pool, func(a, b int32) int {
+			return cmp.Or(cmp.Compare(unfit[v.Demoted(a)], unfit[v.Demoted(b)]), cmp.Compare(leads[a], leads[b]), cmp.Compare(replicas[a], replicas[b]),
+				cmp.Compare(all[a], all[b]), cmp.Compare(allLeads[a], allLeads[b]), cmp.Compare(a, b))
+		})}
+		for len(to) < factor {
+			free := slices.DeleteFunc(slices.Clone(pool), func(id int32) bool { return slices.Contains(to, id) })
+			to = append(to, slices.MinFunc(free, func(a, b int32) int {
+				return cmp.Or(cmp.Compare(v.sameRackCount(a, to), v.sameRackCount(b, to)), cmp.Compare(replicas[a], replicas[b]), cmp.Compare(all[a], all[b]), cmp.Compare(a, b))
+			}))
 		}
-		leads[to[0]]++
-		added = append(added, to)
+		count(topic, to)
+		added = append(added, slices.Concat(v.SplitDemoted(to)))
 	}
-	return added
+	return added, nil
+}
+
+func (v View) tooFewBrokers(topic string, factor int) error {
+	need := fmt.Sprintf("topic %s needs %s", topic, phrase.Count(factor, "broker"))
+	for _, d := range v.Demotions {
+		if d.Drained {
+			return fmt.Errorf("%s, but %w", need, v.ExclusionError(d.Broker))
+		}
+	}
+	return fmt.Errorf("%s: %w", need, sarama.ErrInvalidReplicationFactor)
 }
 
 // sameRackCount returns how many of brokers are in the same rack as the given broker.
@@ -76,4 +218,12 @@ func (v View) sameRackCount(of int32, brokers []int32) (n int) {
 		}
 	}
 	return n
+}
+
+// setAssignment replaces the counts of a new topic, which must then be -1, with the replicas of each partition.
+func setAssignment(detail *sarama.TopicDetail, assignment [][]int32) {
+	detail.NumPartitions, detail.ReplicationFactor, detail.ReplicaAssignment = -1, -1, map[int32][]int32{}
+	for i, replicas := range assignment {
+		detail.ReplicaAssignment[int32(i)] = replicas
+	}
 }

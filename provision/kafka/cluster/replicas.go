@@ -171,7 +171,7 @@ func (a *Admin) reorderReplicas(ctx context.Context, partitions []Partition) err
 }
 
 // Reorder changes the order of the partitions' replicas, and returns the result for each. No data moves, so the controller
-// applies it immediately; in ZooKeeper mode, only once all replicas are in sync.
+// applies it immediately, even if a replica is down.
 func (a *Admin) Reorder(ctx context.Context, partitions []Partition) (broker.PartitionErrors, error) {
 	if len(partitions) == 0 {
 		return nil, nil

@@ -86,9 +86,15 @@ func (a *Admin) ReloadFiles(ctx context.Context, id int32, files map[string]stri
 // cluster-wide, because an individual broker rejects it.
 func (a *Admin) alter(ctx context.Context, client sarama.Client, id int32, settings map[string]string) error {
 	perBroker := maps.Clone(settings)
-	if value, set := perBroker[kafka.MinISRKey]; set && a.clusterWideMinISR(ctx, client, id) {
-		delete(perBroker, kafka.MinISRKey)
-		if err := broker.AlterViaAnyBroker(client, broker.AllBrokers(), broker.Change{Set: map[string]string{kafka.MinISRKey: value}}); err != nil || len(perBroker) == 0 {
+	shared := map[string]string{}
+	for name, value := range settings {
+		if isReplicationRate(name) || name == kafka.MinISRKey && a.clusterWideMinISR(ctx, client, id) {
+			shared[name] = value
+			delete(perBroker, name)
+		}
+	}
+	if len(shared) > 0 {
+		if err := broker.AlterViaAnyBroker(client, broker.AllBrokers(), broker.Change{Set: shared}); err != nil || len(perBroker) == 0 {
 			return err
 		}
 	}
@@ -149,10 +155,12 @@ func (a *Admin) DeleteOverrides(ctx context.Context, id int32, names []string) (
 		if err != nil {
 			return err
 		}
-		if err := broker.Alter(b, broker.OneBroker(id), broker.Change{Unset: found}, false); err != nil {
-			return err
+		if own := slices.DeleteFunc(slices.Clone(found), isReplicationRate); len(own) > 0 {
+			if err := broker.Alter(b, broker.OneBroker(id), broker.Change{Unset: own}, false); err != nil {
+				return err
+			}
 		}
-		all := slices.DeleteFunc(slices.Clone(found), func(name string) bool { return !kafka.HasSynonyms(name) })
+		all := slices.DeleteFunc(slices.Clone(found), func(name string) bool { return !kafka.HasSynonyms(name) && !isReplicationRate(name) })
 		if len(all) == 0 {
 			return nil
 		}
@@ -259,7 +267,27 @@ func brokerSettings(client sarama.Client, id int32, names []string) (map[string]
 		}
 		current[c.Name] = one
 	}
+	for _, name := range names {
+		if isReplicationRate(name) {
+			current[name] = clusterWideRate(settings, name)
+		}
+	}
 	return current, err
+}
+
+func isReplicationRate(name string) bool { return slices.Contains(broker.ReplicationRates, name) }
+
+// clusterWideRate returns the default of a replication rate. A broker's own rate belongs to a reassignment, and the one in
+// server.properties has no effect, so a restart changes nothing.
+func clusterWideRate(settings []*sarama.ConfigEntry, name string) effectiveSetting {
+	for _, c := range settings {
+		for _, s := range c.Synonyms {
+			if s.ConfigName == name && s.Source == sarama.SourceDynamicDefaultBroker {
+				return effectiveSetting{value: s.ConfigValue, overridden: true, persistent: true}
+			}
+		}
+	}
+	return effectiveSetting{persistent: true}
 }
 
 // threadSettings lists the settings that can at most be halved or doubled in one dynamic update

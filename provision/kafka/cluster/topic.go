@@ -138,19 +138,29 @@ func (a *Admin) Create(ctx context.Context, t kafka.Topic) error {
 // create creates several topics in one request.
 func (a *Admin) create(ctx context.Context, topics []kafka.Topic) ([]struct{}, []error) {
 	details := map[string]*sarama.TopicDetail{}
-	for _, t := range topics {
+	assignments, unplaced := a.assignNewTopics(ctx, topics)
+	for i, t := range topics {
+		if unplaced[i] != nil {
+			continue
+		}
 		config := make(map[string]*string, len(t.Config))
 		for k, v := range t.Config {
 			config[k] = &v
 		}
 		details[t.Name] = &sarama.TopicDetail{NumPartitions: t.Partitions, ReplicationFactor: t.ReplicationFactor, ConfigEntries: config}
+		if assignments[i] != nil {
+			setAssignment(details[t.Name], assignments[i])
+		}
+	}
+	if len(details) == 0 {
+		return make([]struct{}, len(topics)), unplaced
 	}
 	errs := make([]error, len(topics))
 	retried := false
 	err := a.change(ctx, "creating topic "+topics[0].Name, func(client sarama.Client, _ sarama.ClusterAdmin) error {
 		results, err := broker.CreateTopics(client, details)
 		for i, t := range topics {
-			errs[i] = results[t.Name]
+			errs[i] = cmp.Or(unplaced[i], results[t.Name])
 			if retried && errors.Is(errs[i], sarama.ErrTopicAlreadyExists) { // the first attempt succeeded but timed out
 				errs[i] = nil
 			}
@@ -183,8 +193,11 @@ func (a *Admin) Change(ctx context.Context, name string, c kafka.TopicChange) er
 		if err := a.checkNotMoving(ctx, name, len(v.Of(name))); err != nil {
 			return err
 		}
-		a.ReadCordons(ctx, &v)
-		added := v.assignNewPartitions(name, int(c.Partitions)-len(v.Of(name)))
+		a.readPlacement(ctx, &v)
+		added, err := v.assignNewPartitions(name, int(c.Partitions)-len(v.Of(name)), a.version.UsesKRaft())
+		if err != nil {
+			return err
+		}
 		return a.change(ctx, fmt.Sprintf("increasing the partition count of topic %s to %d", name, c.Partitions), func(_ sarama.Client, admin sarama.ClusterAdmin) error {
 			return admin.CreatePartitions(name, c.Partitions, added, validateOnly)
 		})

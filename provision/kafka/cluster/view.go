@@ -30,6 +30,8 @@ type View struct {
 	Racks map[int32]string `json:"racks,omitempty"`
 	// Cordons has the cordon of each broker, after [Admin.ReadCordons].
 	Cordons map[int32]broker.Cordon `json:"-"`
+	// NearlyFull holds the brokers that have a log directory without room for replicas, after [View.MarkNearlyFull].
+	NearlyFull map[int32]bool `json:"-"`
 	// Demotions lists the demoted brokers. Every view from an [Admin] that reaches the brokers has them; for others, see
 	// [ReadDemotions].
 	Demotions []Demotion `json:"-"`
@@ -295,6 +297,25 @@ func Tally(partitions []Partition) (replicationFactor, underReplicated, offline 
 		}
 	}
 	return replicationFactor, underReplicated, offline
+}
+
+// MaxReplicas returns the highest number of replicas of any of the partitions, or 0 if all have the same number.
+func MaxReplicas(partitions []Partition) (highest int) {
+	lowest, _, _ := Tally(partitions)
+	for _, p := range partitions {
+		if len(p.Replicas) > lowest {
+			highest = max(highest, len(p.Replicas))
+		}
+	}
+	return highest
+}
+
+// ReplicaRange formats the results of [Tally] and [MaxReplicas], such as "3" or "1-2".
+func ReplicaRange(lowest, highest int) string {
+	if highest > lowest {
+		return fmt.Sprintf("%d-%d", lowest, highest)
+	}
+	return fmt.Sprint(lowest)
 }
 
 // Key identifies the partition.

@@ -62,16 +62,20 @@ func Demote(ctx context.Context, admin *cluster.Admin, d cluster.Demotion) (Resu
 	if err := kafka.DemoteBroker.Check(admin.Version()); err != nil {
 		return Result{}, err
 	}
-	err := await(ctx, admin.View, func(ctx context.Context, v cluster.View) (bool, error) {
+	if err := Record(ctx, admin, d); err != nil {
+		return Result{}, err
+	}
+	return apply(ctx, admin, admin.View, demoting(d))
+}
+
+// Record is the first step of [Demote]. It changes no partition.
+func Record(ctx context.Context, admin *cluster.Admin, d cluster.Demotion) error {
+	return await(ctx, admin.View, func(ctx context.Context, v cluster.View) (bool, error) {
 		if _, found := v.Demotion(d.Broker, d.Kind); found {
 			return true, nil
 		}
 		return false, admin.RecordDemotion(ctx, d)
 	})
-	if err != nil {
-		return Result{}, err
-	}
-	return apply(ctx, admin, admin.View, demoting(d))
 }
 
 // Enforce moves the demoted brokers last and their leadership away wherever that is due, as in a new topic. It sends no
@@ -106,9 +110,15 @@ func PreviewDemote(ctx context.Context, admin *cluster.Admin, d cluster.Demotion
 	return newRun(admin, admin.View, demoting(d)).observe(ctx)
 }
 
-// PreviewRestore returns the plan of [Restore].
+// PreviewRestore returns the plan of [Restore]. If the broker has no such demotion but does not have its share of the leaders, another tool may
+// have deleted the record. The plan then has changes, and requires [Record] first.
 func PreviewRestore(ctx context.Context, admin *cluster.Admin, id int32, kind cluster.DemotionKind) (Plan, error) {
-	return newRun(admin, admin.View, restoring(id, kind)).observe(ctx)
+	return newRun(admin, admin.View, func(v cluster.View, blocks obstacle) Plan {
+		if _, found := v.Demotion(id, kind); !found && isMissingLeadership(v, id) {
+			return planRestore(v, id, blocks)
+		}
+		return restoring(id, kind)(v, blocks)
+	}).observe(ctx)
 }
 
 // Prune deletes the demotions of the brokers that have left the cluster, so that a new broker with the same ID does not
@@ -230,20 +240,18 @@ func (r run) observe(ctx context.Context) (Plan, error) {
 	for _, name := range slices.Concat(before, after) {
 		known[name] = "a reassignment is in progress"
 	}
-	plan := r.plan(v, obstacles(v, r.admin.Version().UsesKRaft(), known))
+	plan := r.plan(v, obstacles(v, known))
 	plan.Before = v
 	return plan, nil
 }
 
-func obstacles(v cluster.View, kraft bool, known map[string]string) obstacle {
+func obstacles(v cluster.View, known map[string]string) obstacle {
 	return func(p cluster.Partition) string {
 		switch i := slices.IndexFunc(p.Replicas, v.Cordoned); {
 		case known[p.String()] != "":
 			return known[p.String()]
 		case i >= 0:
 			return fmt.Sprintf("broker %d is cordoned", p.Replicas[i])
-		case !kraft && p.UnderReplicated(): // the reorder would stay in progress, and hold up rolling restarts
-			return "ZooKeeper mode requires all replicas to be in sync"
 		}
 		return ""
 	}

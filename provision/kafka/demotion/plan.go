@@ -138,6 +138,17 @@ func planRestore(v cluster.View, id int32, blocks obstacle) (plan Plan) {
 	return plan
 }
 
+// isMissingLeadership reports whether [planRestore] makes a broker a preferred leader in a topic in which it has no such partition.
+func isMissingLeadership(v cluster.View, id int32) bool {
+	leads := map[string]bool{}
+	for _, p := range v.Partitions {
+		leads[p.Topic] = leads[p.Topic] || p.Replicas[0] == id && len(p.Replicas) > 1
+	}
+	return slices.ContainsFunc(planRestore(v, id, noObstacle).Changes, func(c Change) bool {
+		return c.Reorders() && c.Order[0] == id && !leads[c.Partition.Topic]
+	})
+}
+
 // choose spreads the leaders over the candidates, and returns the result for each partition of v. A partition without
 // candidates keeps its preferred leader, and a blocked one gets its first candidate.
 func choose(v cluster.View, blocks obstacle, candidates func(cluster.Partition) []int32) [][]int32 {

@@ -38,7 +38,6 @@ func TestPlanDemotion(t *testing.T) {
 	for name, c := range map[string]struct {
 		leader        int32
 		replicas, isr ids
-		zooKeeper     bool
 		cordoned      int32
 		moving        string
 		want          string
@@ -55,14 +54,11 @@ func TestPlanDemotion(t *testing.T) {
 		"moving":                         {leader: 1, replicas: ids{1, 2, 3}, isr: ids{1, 2}, moving: "moves", want: "1 [1 2 3] [{t-0 moves}]"},
 		"moving, with another preferred": {leader: 1, replicas: ids{2, 1, 3}, isr: ids{1, 2}, moving: "moves", want: "2 [2 1 3] [{t-0 moves}]"},
 		"cordoned":                       {leader: 1, replicas: ids{1, 2, 3}, isr: ids{1, 2, 3}, cordoned: 3, want: "1 [1 2 3] [{t-0 broker 3 is cordoned}]"},
-		"ZooKeeper":                      {leader: 1, replicas: ids{1, 2}, isr: ids{1, 2}, zooKeeper: true, want: "2 [2 1] []"},
-		"ZooKeeper, under-replicated": {leader: 1, replicas: ids{1, 2, 3}, isr: ids{1, 2}, zooKeeper: true,
-			want: "1 [1 2 3] [{t-0 ZooKeeper mode requires all replicas to be in sync}]"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			v := demoted(viewOf(3, cluster.Partition{Topic: "t", Leader: c.leader, Replicas: c.replicas, ISR: c.isr}), 1)
 			v.Cordons = map[int32]broker.Cordon{c.cordoned: {All: true}}
-			blocks := obstacles(v, !c.zooKeeper, map[string]string{"t-0": c.moving})
+			blocks := obstacles(v, map[string]string{"t-0": c.moving})
 			plan := planDemotion(v, blocks)
 			v = after(v, plan)
 			if got := fmt.Sprint(v.Partitions[0].Leader, v.Partitions[0].Replicas, plan.Blocked); got != c.want {
@@ -195,5 +191,14 @@ func TestExempt(t *testing.T) {
 	}
 	if got := Exempt(demoted(viewOf(3), 1, 2, 3), assignment); len(got) != 3 {
 		t.Errorf("only demoted brokers: got %v", got)
+	}
+}
+
+func TestStates_ListsReplicasOnADrainedBroker(t *testing.T) {
+	v := viewOf(2, cluster.Partition{Topic: "t", Leader: 1, Replicas: []int32{1, 2}}, cluster.Partition{Topic: cluster.ReceiptPrefix, Leader: 1, Replicas: []int32{1, 2}})
+	v.Demotions = []cluster.Demotion{{Broker: 2, Kind: cluster.Maintenance, Drained: true}}
+	v.Cordons = map[int32]broker.Cordon{2: {}}
+	if got := States(v)[0].Refilled; !slices.Equal(got, []string{"t-0"}) || !PlanCordons(v).Empty() {
+		t.Errorf("got %v and %+v, want t-0, and no cordon, which would prevent reordering it", got, PlanCordons(v))
 	}
 }

@@ -1,6 +1,7 @@
 package demotion
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 
@@ -15,6 +16,8 @@ type State struct {
 	Pending []string `json:"pending,omitempty"`
 	// Unmovable lists the partitions that the broker leads because no other replica can.
 	Unmovable []Blocked `json:"unmovable,omitempty"`
+	// Refilled lists the partitions that have been assigned to the broker since it was drained.
+	Refilled []string `json:"refilled,omitempty"`
 }
 
 // States returns the state of each demotion of v.
@@ -22,6 +25,9 @@ func States(v cluster.View) (all []State) {
 	for _, d := range v.Demotions {
 		s := State{Demotion: d}
 		for _, p := range v.With(func(p cluster.Partition) bool { return slices.Contains(p.Replicas, d.Broker) }) {
+			if d.Drained && !p.OfReceipt() {
+				s.Refilled = append(s.Refilled, p.String())
+			}
 			others, _ := v.SplitDemoted(p.Replicas)
 			reason := whyUnmovable(v, p, others)
 			if p.Leader == d.Broker && reason != "" {
@@ -34,6 +40,11 @@ func States(v cluster.View) (all []State) {
 		all = append(all, s)
 	}
 	return all
+}
+
+// DescribeRefilled reports s.Refilled in one line, with the command that moves those replicas.
+func (s State) DescribeRefilled() string {
+	return fmt.Sprintf("broker %d was drained, but has received replicas of %s; to move them, run `ops topic reassign --remove-broker %[1]d`", s.Broker, phrase.List(s.Refilled))
 }
 
 // whyUnmovable returns "" if one of the other replicas can take over the leadership.

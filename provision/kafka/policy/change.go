@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"weir/provision/broker"
 	"weir/provision/broker/login"
 	"weir/provision/departure"
 	"weir/provision/fleet"
@@ -234,6 +235,7 @@ func (c Change) roll() (rolling.Roll, func(context.Context), error) {
 		}},
 	}
 	roll.Rebuilds = roll.SuperviseRebuilds(spec.RebuildThrottle)
+	roll.Rebuilds.StandingRate = kafka.DeclaredThrottles(spec.Config)[broker.FollowerRate]
 	roll.Rebuilds.NewCluster, roll.Rebuilds.OnStep = len(previous) == 0, func(step machine.Step) { report("", []machine.Step{step}) }
 	return roll, choose, nil
 }

@@ -62,15 +62,15 @@ func raisedRate(declared string, current int64, inflow float64) int64 {
 // After a failure, the next call tries again.
 func (s *Supervisor) adjust(ctx context.Context, v cluster.View, ids []int32) {
 	r := recordOf(v)
-	shared, err := s.rate(ctx, throttle.AllBrokers)
+	shared, recorded, err := s.sharedRate(ctx, r)
 	if err != nil || len(r) == 0 {
 		return
 	}
-	ours := shared%mebibyte == 0 && slices.Contains(r.rates(), shared/mebibyte)
+	ours := recorded > 0 && shared == recorded*mebibyte
 	if s.inflow == nil {
 		s.inflow = progress.NewMeter(time.Now(), timeout.Scaled(ctx, progress.StallTimeout))
 		if rate := resumedRate(s.Throttle, shared/mebibyte); ours && rate*mebibyte != shared {
-			s.change(ctx, r, ids[0], rate)
+			s.change(ctx, ids[0], rate)
 			return
 		}
 	}
@@ -85,7 +85,7 @@ func (s *Supervisor) adjust(ctx context.Context, v cluster.View, ids []int32) {
 		raised, starved := raisedRate(s.Throttle, current, inflow), inflow*minRatio > float64(current)
 		switch {
 		case raised > 0 && ours && own == 0:
-			if s.change(ctx, r, id, raised) {
+			if s.change(ctx, id, raised) {
 				effect := map[bool]string{true: "could never catch up", false: "would catch up slowly"}[starved]
 				s.warn(id, "%s at %s, because new writes use %s; raised the throttle to %s", effect, perSecond(current), perSecond(int64(inflow)), perSecond(raised*mebibyte))
 			}
@@ -98,8 +98,8 @@ func (s *Supervisor) adjust(ctx context.Context, v cluster.View, ids []int32) {
 }
 
 // change replaces the rate, and reports whether it could.
-func (s *Supervisor) change(ctx context.Context, r record, id int32, rate int64) bool {
-	err := s.setRate(ctx, r, r.lists(), rate)
+func (s *Supervisor) change(ctx context.Context, id int32, rate int64) bool {
+	err := throttle.Set(ctx, s.Admin, ownRate(rate))
 	if err != nil {
 		s.warn(id, "keeps its throttle, which could not be changed: %v", err)
 	} else {
@@ -129,17 +129,21 @@ func (s *Supervisor) measure(ctx context.Context, v cluster.View, r record, ids 
 	s.inflow.Record(time.Now(), all)
 }
 
-// setRate sets the cluster-wide rate, in MiB/s, together with the lists that record it.
-func (s *Supervisor) setRate(ctx context.Context, r record, lists map[string]list, rate int64) error {
-	for topic, l := range lists {
-		l.rate = rate
-		lists[topic] = l
-	}
-	set, _ := r.changes(lists)
-	return throttle.Set(ctx, s.Admin, append([]throttle.Throttle{followerRate(throttle.AllBrokers, rate*mebibyte)}, set...))
+// ownRate returns a cluster-wide rate, given in MiB/s, and the record that weir has set it. They are written in one request.
+func ownRate(rate int64) []throttle.Throttle {
+	return []throttle.Throttle{followerRate(throttle.AllBrokers, rate*mebibyte), {Broker: throttle.AllBrokers, Name: broker.RebuildRate, Value: fmt.Sprint(rate)}}
 }
 
-// rate returns the follower rate that is set on a broker or for all brokers, in bytes per second, or 0.
+// sharedRate returns the cluster-wide follower rate in bytes per second, and the one that weir has set in MiB/s. Either can be 0.
+func (s *Supervisor) sharedRate(ctx context.Context, r record) (current, recorded int64, err error) {
+	settings := ownRate(0)
+	values, err := throttle.Read(ctx, s.Admin, settings)
+	current, _ = strconv.ParseInt(values.Of(settings[0]), 10, 64)
+	recorded, _ = strconv.ParseInt(values.Of(settings[1]), 10, 64)
+	return current, cmp.Or(recorded, r.legacyRate()), err
+}
+
+// rate returns the follower rate that is set on a broker, in bytes per second, or 0.
 func (s *Supervisor) rate(ctx context.Context, id int32) (int64, error) {
 	t := followerRate(id, 0)
 	values, err := throttle.Read(ctx, s.Admin, []throttle.Throttle{t})

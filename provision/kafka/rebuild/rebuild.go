@@ -1,8 +1,8 @@
 // Package rebuild throttles and demotes a broker while it copies the replicas that it has lost.
 //
 // A broker accepts its own rate only while it runs, and would copy at full speed until then. The throttle is therefore the
-// cluster-wide default of the follower rate, which limits only the replicas that their topics list. Those lists are also the
-// record of a rebuild: they are set in the same request as the rate, so a killed run leaves no throttle without its record.
+// cluster-wide default of the follower rate, which limits only the replicas that their topics list. Other tools overwrite those
+// lists, so a cluster-wide record shows that the rate is weir's. All are set in one request, so a killed run leaves no throttle without its record.
 //
 // This package is not part of weir's public API.
 package rebuild
@@ -36,6 +36,8 @@ type Supervisor struct {
 	Admin *cluster.Admin
 	// Throttle is the declared limit; see [kafka.Spec.RebuildThrottle]. Without one, no rebuild begins.
 	Throttle string
+	// StandingRate is the declared cluster-wide follower rate, if any. It outlasts a rebuild.
+	StandingRate string
 	// Brokers holds the IDs of the declared brokers, and Disks their log directories, by machine.
 	Brokers map[string]int32
 	Disks   map[string]storage.Disk
@@ -48,6 +50,8 @@ type Supervisor struct {
 	mu sync.Mutex
 	// unchecked holds the partitions that were on the disks of the brokers that started while the cluster was unreachable.
 	unchecked map[int32]map[string]bool
+	// listed holds the topics that have had a list during this run.
+	listed map[string]bool
 	// active is true if the latest view had a rebuild.
 	active bool
 	// inflow measures the writes to the throttled replicas. It is nil before the first adjustment, and next is the time of the next one.
@@ -167,9 +171,37 @@ func (s *Supervisor) Steer(ctx context.Context, v cluster.View) (err error) {
 			s.demote(ctx, id)
 		}
 	}
+	s.relist(ctx, v, ids)
 	s.adjust(ctx, v, ids)
 	s.next = time.Now().Add(timeout.Scaled(ctx, adjustInterval))
 	return err
+}
+
+// relist throttles lagging replicas again if another tool, such as kafka-reassign-partitions.sh --verify, has erased their lists. It restores the
+// lists that this run has seen, or all if none names the broker. The replicas of other topics may lag only because of the restart.
+func (s *Supervisor) relist(ctx context.Context, v cluster.View, ids []int32) {
+	r := recordOf(v)
+	s.noteListed(r.lists())
+	lists, named := r.lists(), r.brokers(nil)
+	for _, id := range ids {
+		addReplicas(lists, v, id, slices.DeleteFunc(missing(v, id, nil), func(p cluster.Partition) bool {
+			return r[p.Topic] != "" || slices.Contains(p.ISR, id) || !s.listed[p.Topic] && slices.Contains(named, id)
+		}))
+	}
+	if set, _ := r.changes(lists); len(set) > 0 {
+		if err := throttle.Set(ctx, s.Admin, set); err != nil {
+			s.warn(ids[0], "copies some replicas without a throttle: %v", err)
+		}
+	}
+}
+
+func (s *Supervisor) noteListed(lists map[string]list) {
+	if s.listed == nil {
+		s.listed = map[string]bool{}
+	}
+	for topic := range lists {
+		s.listed[topic] = true
+	}
 }
 
 // beginLate begins the rebuilds of the unchecked brokers that still lag, and reports whether there are any.
@@ -242,22 +274,21 @@ func (s *Supervisor) throttle(ctx context.Context, v cluster.View, lost map[int3
 			return "", fmt.Errorf("all its topics set %s to %s, so no list can record a throttle", broker.FollowerReplicas, broker.AllReplicas)
 		}
 	}
-	current, err := s.rate(ctx, throttle.AllBrokers)
+	current, recorded, err := s.sharedRate(ctx, r)
 	if err != nil {
 		return "", err
 	}
+	s.noteListed(lists)
+	set, _ := r.changes(lists)
 	if current == 0 {
 		rate := initialRate(s.Throttle)
-		return perSecond(rate * mebibyte), s.setRate(ctx, r, lists, rate)
+		return perSecond(rate * mebibyte), throttle.Set(ctx, s.Admin, append(ownRate(rate), set...))
 	}
-	for topic, l := range lists {
-		l.rate = slices.Max(append(r.rates(), 0))
-		lists[topic] = l
-	}
-	if limit = perSecond(current); len(r.rates()) == 0 {
+	if limit = perSecond(current); recorded == 0 {
 		limit += ", which was already set"
+	} else { // the record may be in the list of a topic that finishes first
+		set = append(ownRate(recorded)[1:], set...)
 	}
-	set, _ := r.changes(lists)
 	return limit, throttle.Set(ctx, s.Admin, set)
 }
 
@@ -277,7 +308,7 @@ func addReplicas(lists map[string]list, v cluster.View, id int32, partitions []c
 }
 
 // unthrottle removes a broker from the lists. After the last broker, it also removes the rate, unless that predates the
-// rebuild. An operator may have changed the rate, but only for this rebuild.
+// rebuild or is declared. An operator may have changed the rate, but only for this rebuild.
 func (s *Supervisor) unthrottle(ctx context.Context, v cluster.View, id int32) error {
 	r := recordOf(v)
 	lists := r.lists()
@@ -286,17 +317,24 @@ func (s *Supervisor) unthrottle(ctx context.Context, v cluster.View, id int32) e
 		lists[topic] = l
 	}
 	set, remove := r.changes(lists)
-	if len(set)+len(remove) == 0 {
-		return nil
-	}
-	if len(remove) == len(r) && len(r.rates()) > 0 { // first, because only the lists show whose rate it is
-		current, err := s.rate(ctx, throttle.AllBrokers)
-		if err == nil {
-			_, err = throttle.Remove(ctx, s.Admin, []throttle.Throttle{followerRate(throttle.AllBrokers, current)})
-		}
+	var rate []throttle.Throttle
+	if len(remove) == len(r) && !slices.ContainsFunc(unfinished(v), func(other int32) bool { return !caughtUp(v, other) }) {
+		current, recorded, err := s.sharedRate(ctx, r)
 		if err != nil {
 			return err
 		}
+		if recorded > 0 {
+			rate = ownRate(recorded)[1:]
+		}
+		if t := followerRate(throttle.AllBrokers, current); recorded > 0 && t.Value != s.StandingRate {
+			rate = append(rate, t)
+		}
+	}
+	if len(rate)+len(set)+len(remove) == 0 {
+		return nil
+	}
+	if _, err := throttle.Remove(ctx, s.Admin, rate); err != nil { // first, because the lists may be all that shows the rebuild
+		return err
 	}
 	_, err := throttle.Remove(ctx, s.Admin, remove)
 	if err = errors.Join(err, throttle.Set(ctx, s.Admin, set)); err == nil {

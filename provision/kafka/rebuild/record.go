@@ -19,10 +19,9 @@ import (
 // replica is an entry of a topic's throttled followers.
 type replica struct{ partition, broker int32 }
 
-// list is the part of a topic's throttled followers that belongs to rebuilds, such as "2147483647:50,0:3,1:3".
+// list is the part of a topic's throttled followers that belongs to rebuilds, such as "2147483647:0,0:3,1:3".
 type list struct {
-	// rate is the cluster-wide rate that weir has set, in MiB/s, or 0 if someone else had set one before the rebuild began.
-	// It follows the marker.
+	// rate follows the marker. Earlier versions kept the value of [broker.RebuildRate] there; otherwise it is 0.
 	rate     int64
 	replicas []replica
 }
@@ -80,14 +79,12 @@ func (r record) brokers(demotions []cluster.Demotion) (ids []int32) {
 	return slices.Compact(ids)
 }
 
-// rates returns the rates that weir has set, in MiB/s. There are several only after an interrupted change of many topics.
-func (r record) rates() (all []int64) {
+// legacyRate returns the rate that an earlier version has set, in MiB/s, or 0.
+func (r record) legacyRate() (rate int64) {
 	for _, text := range r {
-		if rate := parseList(text).rate; rate > 0 && !slices.Contains(all, rate) {
-			all = append(all, rate)
-		}
+		rate = max(rate, parseList(text).rate)
 	}
-	return all
+	return rate
 }
 
 // lists returns the parsed record.
@@ -132,7 +129,7 @@ func Query(b *sarama.Broker, topics []string) (found procedure.Rebuilds, err err
 		}
 		r.add(topic.Subject.Name, topic.Overrides()[broker.FollowerReplicas])
 	}
-	if found.Brokers = r.brokers(cluster.ParseDemotions(results[0].Demotions)); len(r) > 0 {
+	if found.Brokers = r.brokers(cluster.DemotionsOf(results[0].Records)); len(r) > 0 || results[0].Records[broker.RebuildRate] != "" {
 		found.Rate, _ = strconv.ParseInt(results[0].Overrides()[broker.FollowerRate], 10, 64)
 	}
 	return found, nil

@@ -2,6 +2,7 @@ package rolling
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/IBM/sarama"
 
+	"weir/provision/broker"
 	"weir/provision/broker/login"
 	"weir/provision/certificate"
 	"weir/provision/health"
@@ -150,10 +152,21 @@ func (r Roll) reconfigure(ctx context.Context, machine string) (changed bool, er
 	return changed || len(deleted) > 0, err
 }
 
+// repeatedRates returns a function that reports whether a setting is a replication rate that it has seen before. Those are
+// cluster-wide, so only the first broker changes them.
+func repeatedRates() func(name string) bool {
+	seen := map[string]bool{}
+	return func(name string) (repeated bool) {
+		repeated, seen[name] = seen[name], slices.Contains(broker.ReplicationRates, name)
+		return repeated
+	}
+}
+
 // StaleOverrides returns the dynamic settings that Finish would delete from the running brokers, by machine.
 func (r Roll) StaleOverrides(ctx context.Context) (map[string][]string, error) {
-	all := map[string][]string{}
-	for machine, id := range r.Brokers {
+	all, repeated := map[string][]string{}, repeatedRates()
+	for _, machine := range slices.Sorted(maps.Keys(r.Brokers)) {
+		id := r.Brokers[machine]
 		if len(r.Removed[id]) == 0 {
 			continue
 		}
@@ -164,7 +177,7 @@ func (r Roll) StaleOverrides(ctx context.Context) (map[string][]string, error) {
 		if err != nil {
 			return nil, err
 		}
-		if len(overrides) > 0 {
+		if overrides = slices.DeleteFunc(overrides, repeated); len(overrides) > 0 {
 			all[machine] = overrides
 		}
 	}
@@ -174,8 +187,9 @@ func (r Roll) StaleOverrides(ctx context.Context) (map[string][]string, error) {
 // Outdated returns the dynamic settings that Finish would change on the running brokers, by machine. restarted
 // lists the machines whose brokers will have been restarted by then.
 func (r Roll) Outdated(ctx context.Context, restarted []string) (map[string]map[string]string, error) {
-	all := map[string]map[string]string{}
-	for machine, id := range r.Brokers {
+	all, repeated := map[string]map[string]string{}, repeatedRates()
+	for _, machine := range slices.Sorted(maps.Keys(r.Brokers)) {
+		id := r.Brokers[machine]
 		if len(r.Dynamic[id]) == 0 {
 			continue
 		}
@@ -186,7 +200,7 @@ func (r Roll) Outdated(ctx context.Context, restarted []string) (map[string]map[
 		if err != nil {
 			return nil, err
 		}
-		if len(changed) > 0 {
+		if maps.DeleteFunc(changed, func(name, _ string) bool { return repeated(name) }); len(changed) > 0 {
 			all[machine] = changed
 		}
 	}
@@ -217,7 +231,7 @@ func (r Roll) Drift(ctx context.Context, s kafka.Spec) (map[string][]machine.Dif
 		}
 		for _, name := range names {
 			all[b.Machine] = append(all[b.Machine], machine.Difference{
-				Kind: "setting", Target: name, Found: machine.Printable(is[name]) + " on the running broker",
+				Kind: "setting", Target: name, Found: machine.Printable(cmp.Or(is[name], "no value")) + " on the running broker",
 				Expected: s.Setting(b, name) + ", as in server.properties",
 			})
 		}

@@ -87,7 +87,7 @@ func Inventory(c config.Config) *inventory.Kafka {
 		Home: spec.Release.Link(), ConfigFile: spec.ConfigFile(), DataDir: spec.Layout.DataDir, MoreDataDirs: spec.Layout.MoreDataDirs, MinInsyncReplicas: spec.MinInsyncReplicas(),
 	}
 	inv.DataDirsByMachine, inv.LogLevels = dataDirsByMachine(spec), spec.LogLevels
-	inv.RebuildThrottle = spec.RebuildThrottle
+	inv.RebuildThrottle, inv.Throttles = spec.RebuildThrottle, kafka.DeclaredThrottles(spec.Config)
 	if spec.MaxConcurrentRestarts > 1 {
 		inv.MaxConcurrentRestarts = spec.MaxConcurrentRestarts
 	}

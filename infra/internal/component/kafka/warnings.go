@@ -72,8 +72,9 @@ func ineffectiveSettingWarnings(k *config.Kafka, section string, settings config
 		case name == "broker.session.timeout.ms" && settings[name] == "5000" && settings["broker.heartbeat.interval.ms"] == "500": // as earlier versions of ops init wrote
 			warnings.Add(at, "can expire the sessions of running brokers on a busy host, which stalls writes; remove it and broker.heartbeat.interval.ms")
 		case release.Defines(configdef.Broker, name):
+		case section == "kafka" && kafka.DeclaredThrottles(settings)[name] != "":
 		case strings.HasSuffix(name, ".replication.throttled.rate"):
-			warnings.Add(at, "has no effect in server.properties; to throttle a reassignment, use `ops topic reassign --throttle`")
+			warnings.Add(at, "has no effect unless it is a positive number of bytes per second under kafka.config (docs/topics.md#replication-throttles)")
 		case near != "":
 			warnings.Add(at, "unknown broker setting for Kafka %s%s", k.Version, near)
 		}

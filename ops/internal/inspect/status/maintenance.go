@@ -44,5 +44,10 @@ func writeMaintenance(w io.Writer, k *Kafka) {
 		for _, partitions := range demotion.Describe(s.Unmovable) {
 			fmt.Fprintln(w, "  it still leads", table.Printable(partitions))
 		}
+		if len(s.Refilled) > 0 {
+			fmt.Fprintln(w, " ", table.Printable(s.DescribeRefilled()))
+		} else if s.Drained {
+			fmt.Fprintln(w, "  it is drained, and receives no replicas")
+		}
 	}
 }

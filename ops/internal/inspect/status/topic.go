@@ -24,6 +24,8 @@ type Topic struct {
 	UnderReplicated   int         `json:"underReplicated"`
 	Leaderless        int         `json:"leaderless"`
 	Partitions        []Partition `json:"partitions"`
+	// MaxReplicas is set if some partitions have more replicas than ReplicationFactor.
+	MaxReplicas int `json:"maxReplicas,omitempty"`
 	// NeedsAllReplicas is true if, as declared, the topic rejects acks=all writes whenever one of its brokers
 	// is down, and the stack file does not ask for that behavior.
 	NeedsAllReplicas bool `json:"needsAllReplicas,omitempty"`
@@ -69,6 +71,7 @@ func topicsOf(declared []inventory.Topic, view cluster.View, electableKnown bool
 			t.Error = found.Err.Error()
 		}
 		t.ReplicationFactor, t.UnderReplicated, t.Leaderless = cluster.Tally(t.Observed)
+		t.MaxReplicas = cluster.MaxReplicas(t.Observed)
 		for _, p := range t.Observed {
 			one := Partition{ID: p.ID, Leader: p.Leader, Replicas: p.Replicas, ISR: slices.Clone(p.ISR), Offline: p.OfflineReplicas}
 			if slices.Sort(one.ISR); p.Offline() && electableKnown {

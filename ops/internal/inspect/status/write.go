@@ -12,6 +12,7 @@ import (
 	"weir/ops/internal/ui/table"
 	"weir/provision/hint"
 	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/demotion"
 	"weir/provision/phrase"
 )
@@ -254,7 +255,7 @@ func (s Status) lineOf(topic Topic) topicLine {
 	if topic.NeedsAllReplicas {
 		bad, state = true, state+", rejects acks=all writes if a broker is down"
 	}
-	return topicLine{topic.Name, strconv.Itoa(len(topic.Partitions)), strconv.Itoa(topic.ReplicationFactor), topic.leaders(), state, bad}
+	return topicLine{topic.Name, strconv.Itoa(len(topic.Partitions)), cluster.ReplicaRange(topic.ReplicationFactor, topic.MaxReplicas), topic.leaders(), state, bad}
 }
 
 // collapse merges lines that have the same state. It counts healthy topics and names the first few topics with

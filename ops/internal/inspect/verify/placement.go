@@ -16,9 +16,14 @@ import (
 // a rolling restart cannot begin.
 const moveTimeout = 15 * time.Second
 
-// assignment returns the preferred replicas of a probe partition for each declared broker.
-func (c *checker) assignment(sharing cluster.Sharing) [][]int32 {
-	return sharing.Assign(slices.Sorted(maps.Values(c.cluster.Kafka.Brokers)), probeReplicas)
+// assignment returns the preferred replicas of a probe partition for each declared broker that v does not exclude. If it
+// excludes all, Kafka reports the reason.
+func (c *checker) assignment(sharing cluster.Sharing, v cluster.View) [][]int32 {
+	brokers := slices.Sorted(maps.Values(c.cluster.Kafka.Brokers))
+	if rest := slices.DeleteFunc(slices.Clone(brokers), v.Excluded); len(rest) > 0 {
+		brokers = rest
+	}
+	return sharing.Assign(brokers, probeReplicas)
 }
 
 // sharing returns which brokers share partitions of other topics. It is empty if the metadata is incomplete, because a
@@ -34,7 +39,7 @@ func (c *checker) sharing(v cluster.View) cluster.Sharing {
 // misplaced returns new replicas for the probe partitions that restrict restarts in batches more than necessary.
 func (c *checker) misplaced(metadata cluster.View) (moves []broker.Assignment) {
 	sharing := c.sharing(metadata)
-	wanted := c.assignment(sharing)
+	wanted := c.assignment(sharing, metadata)
 	for _, p := range metadata.Of(ProbeTopic) {
 		i := slices.IndexFunc(wanted, func(replicas []int32) bool { return len(replicas) == len(p.Replicas) && replicas[0] == p.Replicas[0] })
 		if i >= 0 && sharing.Cost(wanted[i]) < sharing.Cost(p.Replicas) {

@@ -61,7 +61,7 @@ func (c *checker) idleBrokers(topic probeTopic) []report.Finding {
 	leading := slices.Collect(maps.Values(topic.leaders))
 	var f []report.Finding
 	for _, id := range slices.Sorted(maps.Values(c.cluster.Kafka.Brokers)) {
-		if slices.Contains(leading, id) || topic.demotions.Demoted(id) {
+		if slices.Contains(leading, id) || topic.demotions.Demoted(id) || topic.demotions.Excluded(id) {
 			continue
 		}
 		next := report.Doctor

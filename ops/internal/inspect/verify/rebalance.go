@@ -15,7 +15,7 @@ import (
 // rebalanceHint lists the brokers that hold no replica of a declared topic that has enough replicas for every
 // broker, followed by the command to rebalance it. This is not a failure, because existing replicas do not move
 // to a new broker automatically.
-func rebalanceHint(c inventory.Cluster, topics []status.Topic) string {
+func rebalanceHint(c inventory.Cluster, topics []status.Topic, demoted ...int32) string {
 	var idle []int32
 	var affected []string
 	for _, t := range topics {
@@ -30,7 +30,7 @@ func rebalanceHint(c inventory.Cluster, topics []status.Topic) string {
 			continue
 		}
 		for id := range maps.Values(c.Kafka.Brokers) {
-			if !hasReplica[id] {
+			if !hasReplica[id] && !slices.Contains(demoted, id) {
 				idle, affected = append(idle, id), append(affected, t.Name)
 			}
 		}

@@ -39,7 +39,7 @@ type settings struct {
 	// topics holds each topic's configs: all of them for declared topics, and only the configs for writes,
 	// tiering and restores for other topics.
 	topics map[string]topicSettings
-	// throttled holds the broker-level throttles, by machine.
+	// throttled holds the undeclared broker-level throttles, by machine.
 	throttled map[string][]string
 	// untiered lists the machines whose brokers run without tiered storage.
 	untiered []string
@@ -50,6 +50,8 @@ type settings struct {
 	unevenRacks bool
 	// demoted lists the brokers that are exempt from leading.
 	demoted []int32
+	// rebuilding is true if a broker is demoted for a rebuild.
+	rebuilding bool
 	// restoring lists the topics with an unfinished restore.
 	restoring []string
 	// err is set if the topics' configs are unknown, and unchecked has a finding for each other query that failed.
@@ -214,7 +216,8 @@ func (c *checker) queryBrokerSettings(machine string, topics []string) (brokerSe
 		case a.Subject == self:
 			for _, e := range a.Settings {
 				out.untiered = out.untiered || e.Name == kafka.TieredStorageKey && !kafka.IsTrue(e.Value)
-				if e.Value != "" && e.Source != sarama.SourceDefault && slices.Contains(broker.BrokerThrottles, e.Name) {
+				undeclared := e.Source == sarama.SourceDynamicDefaultBroker && c.cluster.Kafka.Throttles[e.Name] == ""
+				if e.Value != "" && (undeclared || e.Source == sarama.SourceDynamicBroker) && slices.Contains(broker.BrokerThrottles, e.Name) {
 					out.throttled = append(out.throttled, e.Name+"="+status.Sanitize(e.Value))
 				}
 			}

@@ -46,7 +46,7 @@ type probeTopic struct {
 	replicas map[int32][]int32
 	// electable lists the partitions whose preferred replica is in sync but is not the leader.
 	electable []int32
-	// demotions holds only the demoted brokers. They are not queried if every broker leads its own partition.
+	// demotions holds only the demotions and the cordons. They are not queried if every broker leads its own partition.
 	demotions cluster.View
 	err       error
 }
@@ -90,10 +90,11 @@ func (c *checker) prepareTopic(ctx context.Context) probeTopic {
 		topic, sharing := probeTopicOf(found), c.sharing(view)
 		if len(topic.electable)+len(c.missingAssignments(found, sharing, cluster.View{})) > 0 {
 			topic.demotions.Demotions, _ = c.Demotions(ctx, view.Brokers) // a failure exempts no broker
+			topic.demotions.Cordons = c.Cordons(ctx, view.Brokers)
 		}
 		leaders, missing := topic.leaders, c.missingAssignments(found, sharing, topic.demotions)
 		moved := slices.DeleteFunc(slices.Clone(topic.electable), func(p int32) bool { return topic.demotions.Demoted(topic.replicas[p][0]) })
-		want = max(want, len(demotion.Exempt(topic.demotions, c.assignment(sharing))))
+		want = max(want, len(demotion.Exempt(topic.demotions, c.assignment(sharing, topic.demotions))))
 		complete := len(found) >= want && (len(missing) == 0 || changed)
 		switch {
 		case complete && len(leaders) == len(found) && (len(moved) == 0 || changed):
@@ -153,7 +154,7 @@ func (c *checker) leadershipPropagated(ctx context.Context, leaders map[int32]in
 // preferred leader of any partition. This happens if a broker was added later, or was drained and lost its
 // partition. Kafka requires the replication factor of the first partition, which may come from a smaller cluster.
 func (c *checker) missingAssignments(found []cluster.Partition, sharing cluster.Sharing, demotions cluster.View) [][]int32 {
-	missing := slices.DeleteFunc(demotion.Exempt(demotions, c.assignment(sharing)), func(wanted []int32) bool {
+	missing := slices.DeleteFunc(demotion.Exempt(demotions, c.assignment(sharing, demotions)), func(wanted []int32) bool {
 		return slices.ContainsFunc(found, func(p cluster.Partition) bool { return len(p.Replicas) > 0 && p.Replicas[0] == wanted[0] })
 	})
 	if factor := len(probeTopicOf(found).replicas[0]); factor > 0 {

@@ -43,7 +43,7 @@ func checkTopics(ctx context.Context, c *checker, r *recorder) {
 			s, err = c.settings(ctx, from, a)
 			k, s.unevenRacks = a.kafka, hasUnevenRacks(*a.kafka)
 			for _, d := range k.Demotions {
-				s.demoted = append(s.demoted, d.Broker)
+				s.demoted, s.rebuilding = append(s.demoted, d.Broker), s.rebuilding || d.Kind == cluster.Rebuild
 			}
 		}
 		if err = errors.Join(err, s.err); err != nil {
@@ -69,7 +69,7 @@ func checkTopics(ctx context.Context, c *checker, r *recorder) {
 	for _, topic := range slices.Sorted(maps.Keys(s.moving)) {
 		r.note("topic %s: reassignment in progress for partitions %v", topic, s.moving[topic])
 	}
-	r.summarize("%d of %d topics match the stack file and have their preferred leaders%s", declared, len(c.cluster.Topics), rebalanceHint(c.cluster, topics))
+	r.summarize("%d of %d topics match the stack file and have their preferred leaders%s", declared, len(c.cluster.Topics), rebalanceHint(c.cluster, topics, s.demoted...))
 }
 
 // noteMaintenance only warns of pending demotions, because any client can create a topic.
@@ -78,6 +78,9 @@ func noteMaintenance(r *recorder, k *status.Kafka) {
 		machine := k.Machine(s.Broker)
 		if r.note("%s", status.DescribeMaintenance(s.Demotion, machine)); len(s.Pending) > 0 {
 			r.warn(fmt.Sprintf("broker %d is in maintenance, but may lead %s; %s", s.Broker, phrase.List(s.Pending), procedure.Demoting(s, machine).Next))
+		}
+		if len(s.Refilled) > 0 {
+			r.warn(s.DescribeRefilled())
 		}
 	}
 }
@@ -239,7 +242,7 @@ func unpreferred(partitions []cluster.Partition) []cluster.Partition {
 	return cluster.View{Partitions: partitions}.With(func(p cluster.Partition) bool { return !p.Offline() && p.Displaced() })
 }
 
-// evalThrottles reports throttles that are set while no reassignment is in progress, except for a rebuild's throttles.
+// evalThrottles reports throttles that are set while no reassignment is in progress, except for declared ones and a rebuild's throttles.
 func evalThrottles(c inventory.Cluster, s settings) (f []report.Finding) {
 	if s.moving == nil || len(s.moving) > 0 {
 		return nil // the throttles may belong to a running reassignment
@@ -262,7 +265,7 @@ func evalThrottles(c inventory.Cluster, s settings) (f []report.Finding) {
 			}
 		}
 	}
-	rebuilding := slices.ContainsFunc(slices.Collect(maps.Values(s.topics)), func(t topicSettings) bool { return t.rebuilding })
+	rebuilding := s.rebuilding || slices.ContainsFunc(slices.Collect(maps.Values(s.topics)), func(t topicSettings) bool { return t.rebuilding })
 	for _, machine := range slices.Sorted(maps.Keys(s.throttled)) {
 		for _, setting := range s.throttled[machine] {
 			if !rebuilding || !strings.HasPrefix(setting, broker.FollowerRate) {

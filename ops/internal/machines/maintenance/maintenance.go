@@ -51,13 +51,21 @@ type Request struct {
 	Admin   *cluster.Admin
 	Kafka   *inventory.Kafka
 	Machine string
-	// Demotion is the record to write. Disabling uses only its broker.
+	// Demotion is the record to write. Disabling writes it only if the original is lost.
 	Demotion cluster.Demotion
 	Enable   bool
 }
 
 // Plan returns the changes, or an error if the request is refused.
 func (r Request) Plan(ctx context.Context) (demotion.Plan, error) {
+	plan, err := r.planReorder(ctx)
+	if err == nil && !demotion.PlanCordons(plan.Before).Empty() { // the feature level may not allow cordons
+		err = demotion.ReadCordons(ctx, r.Admin, &plan.Before)
+	}
+	return plan, err
+}
+
+func (r Request) planReorder(ctx context.Context) (demotion.Plan, error) {
 	if !r.Enable {
 		plan, err := demotion.PreviewRestore(ctx, r.Admin, r.Demotion.Broker, cluster.Maintenance)
 		if err == nil && len(plan.Blocked) > 0 {
@@ -93,29 +101,41 @@ func (r Request) checkOthers(v cluster.View) error {
 	return nil
 }
 
-// Changes reports whether the plan changes a partition or the record.
+// Changes reports whether the plan changes a partition, the record or a cordon.
 func (r Request) Changes(plan demotion.Plan) bool {
-	_, enabled := plan.Before.Demotion(r.Demotion.Broker, cluster.Maintenance)
-	return enabled != r.Enable || len(plan.Changes)+len(plan.Blocked) > 0
+	return plan.Before.InMaintenance(r.Demotion.Broker) != r.Enable || len(plan.Changes)+len(plan.Blocked) > 0 || !demotion.PlanCordons(plan.Before).Empty()
+}
+
+// reorder changes the record and the partitions. It writes a lost record again, so that an interruption stays visible.
+func (r Request) reorder(ctx context.Context, plan demotion.Plan) (demotion.Result, error) {
+	if r.Enable {
+		return demotion.Demote(ctx, r.Admin, r.Demotion)
+	}
+	if len(plan.Changes) > 0 && !plan.Before.InMaintenance(r.Demotion.Broker) {
+		if err := demotion.Record(ctx, r.Admin, r.Demotion); err != nil {
+			return demotion.Result{}, err
+		}
+	}
+	return demotion.Restore(ctx, r.Admin, r.Demotion.Broker, cluster.Maintenance)
 }
 
 // Run carries out the request. It returns a document whenever the resulting state is known, even with an error.
-func (r Request) Run(ctx context.Context, before cluster.View) (*Document, error) {
-	var result demotion.Result
-	var err error
-	if r.Enable {
-		result, err = demotion.Demote(ctx, r.Admin, r.Demotion)
-	} else {
-		result, err = demotion.Restore(ctx, r.Admin, r.Demotion.Broker, cluster.Maintenance)
-	}
+func (r Request) Run(ctx context.Context, plan demotion.Plan) (*Document, error) {
+	result, err := r.reorder(ctx, plan)
 	if _, blocked := errors.AsType[*demotion.BlockedError](err); err != nil && !blocked {
 		return nil, r.explain(err)
 	}
 	after, err := r.Admin.View(ctx)
+	if err == nil {
+		err = demotion.UpdateCordons(ctx, r.Admin, after)
+	}
+	if err == nil && r.Enable { // the broker may count as drained now
+		after, err = r.Admin.View(ctx)
+	}
 	if err != nil {
 		return nil, r.explain(err)
 	}
-	d := r.Describe(before, after, result)
+	d := r.Describe(plan.Before, after, result)
 	if err := result.Err(); err != nil {
 		return &d, r.explain(err)
 	}
@@ -152,6 +172,9 @@ func (r Request) Describe(before, after cluster.View, result demotion.Result) Do
 	} else if _, ended := before.Demotion(d.Broker, cluster.Maintenance); ended {
 		d.Warnings = r.notReturned(after)
 	}
+	if d.Maintenance == nil && before.Drained(d.Broker) {
+		d.Warnings = append(d.Warnings, r.refill(after))
+	}
 	return d
 }
 
@@ -168,6 +191,9 @@ func (r Request) staying(v cluster.View, s demotion.State) (warnings []string) {
 	for _, partitions := range demotion.Describe(s.Unmovable) {
 		warnings = append(warnings, fmt.Sprintf("broker %d remains the leader of %s", s.Broker, partitions))
 	}
+	if len(s.Refilled) > 0 {
+		warnings = append(warnings, s.DescribeRefilled())
+	}
 	id, colocated := s.Broker, false
 	if c := r.Kafka.Controllers; c != nil {
 		id, colocated = c.Members[r.Machine]
@@ -180,6 +206,14 @@ func (r Request) staying(v cluster.View, s demotion.State) (warnings []string) {
 		warnings = append(warnings, fmt.Sprintf("%s remains the active controller, which only a restart can move: `ops roll --only %s`", r.Machine, only))
 	}
 	return warnings
+}
+
+// refill returns the next step for a drained broker after its maintenance.
+func (r Request) refill(v cluster.View) string {
+	if !v.Registered(r.Demotion.Broker) {
+		return fmt.Sprintf("broker %d is down; run `ops repair` to start it and lift any cordon, and then `ops balance`", r.Demotion.Broker)
+	}
+	return fmt.Sprintf("broker %d was drained; to move replicas back to it, run `ops balance`", r.Demotion.Broker)
 }
 
 // notReturned describes the leadership that the broker cannot take back yet.

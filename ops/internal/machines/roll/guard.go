@@ -8,6 +8,7 @@ import (
 	"github.com/cenkalti/backoff/v5"
 
 	"weir/ops/internal/connection"
+	"weir/provision/broker"
 	"weir/provision/fleet"
 	"weir/provision/health"
 	"weir/provision/hint"
@@ -41,6 +42,7 @@ func NewBrokers(s *connection.Session, allowUnderReplicated bool, warn func(mach
 	gates := rolling.Roll{Admin: admin, Brokers: k.Brokers, BrokerOnly: k.BrokerOnly, AllowUnderReplicated: allowUnderReplicated, Warn: warn, Disks: s.BrokerDisks(), Peers: s.Peers()}
 	gates.Batching.Max = k.MaxConcurrentRestarts
 	gates.Rebuilds = gates.SuperviseRebuilds(k.RebuildThrottle)
+	gates.Rebuilds.StandingRate = k.Throttles[broker.FollowerRate]
 	if k.Controllers != nil {
 		gates.Mode, gates.Controllers = rolling.FixedControllers, k.Controllers.Members
 	}

@@ -29,7 +29,7 @@ func (c call) describeConfigs(r *kmsg.DescribeConfigsRequest) kmsg.Response {
 		case asked.ResourceName != "" && asked.ResourceName != strconv.Itoa(int(c.node.id)):
 			result.ErrorCode, names = invalidRequest, nil
 		case len(names) == 0 && asked.ResourceName == "":
-			result.Configs = c.demotionConfigs()
+			result.Configs = c.defaultConfigs()
 		case len(names) == 0:
 			names = sortedKeys(c.node.settings)
 		}

@@ -1,6 +1,7 @@
 package model
 
 import (
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,22 +11,22 @@ import (
 	"weir/provision/broker"
 )
 
-// demotionSettings returns the sorted names of the settings that record demotions.
-func (s *state) demotionSettings() (names []string) {
-	for key := range s.cluster.configs {
-		if key.resource == "" && strings.HasPrefix(key.name, broker.DemotionPrefix) {
-			names = append(names, key.name)
-		}
-	}
-	slices.Sort(names)
-	return names
-}
+// demotionRecord matches the broker and the kind in both formats of a demotion's record.
+var demotionRecord = regexp.MustCompile(`weir.demoted.(\d+).([a-z]+)`)
 
-// demotionConfigs omits the values, because Kafka treats an unknown setting as sensitive.
-func (s *state) demotionConfigs() (all []kmsg.DescribeConfigsResponseResourceConfig) {
-	for _, name := range s.demotionSettings() {
-		all = append(all, kmsg.DescribeConfigsResponseResourceConfig{Name: name, IsSensitive: true, Source: kmsg.ConfigSourceDynamicDefaultBrokerConfig})
+// defaultConfigs returns the cluster-wide settings. It omits the value of a legacy record, because Kafka treats an unknown setting as sensitive.
+func (s *state) defaultConfigs() (all []kmsg.DescribeConfigsResponseResourceConfig) {
+	for key, value := range s.cluster.configs {
+		if key.resource != "" {
+			continue
+		}
+		config := kmsg.DescribeConfigsResponseResourceConfig{Name: key.name, Value: &value, Source: kmsg.ConfigSourceDynamicDefaultBrokerConfig}
+		if strings.HasPrefix(key.name, broker.LegacyDemotionPrefix) {
+			config.Value, config.IsSensitive = nil, true
+		}
+		all = append(all, config)
 	}
+	slices.SortFunc(all, func(a, b kmsg.DescribeConfigsResponseResourceConfig) int { return strings.Compare(a.Name, b.Name) })
 	return all
 }
 
@@ -41,9 +42,9 @@ func (w *World) InMaintenance() []int32 {
 
 // demoted returns the brokers that have a demotion whose kind starts with the given text.
 func (s *state) demoted(kind string) (ids []int32) {
-	for _, name := range s.demotionSettings() {
-		number, rest, _ := strings.Cut(strings.TrimPrefix(name, broker.DemotionPrefix), ".")
-		if id, _ := strconv.Atoi(number); strings.HasPrefix(rest, kind) {
+	for _, c := range s.defaultConfigs() {
+		if found := demotionRecord.FindStringSubmatch(c.Name); found != nil && strings.HasPrefix(found[2], kind) {
+			id, _ := strconv.Atoi(found[1])
 			ids = append(ids, int32(id))
 		}
 	}
@@ -72,8 +73,22 @@ func (w *World) CheckDemotions() {
 }
 
 func (s *state) canReorder(p *partition) bool {
-	rejected := func(id int32) bool { return s.cluster.brokers[id] == nil || s.brokerConfig(id, broker.Cordoned) != "" }
-	return !p.reassigning() && !slices.ContainsFunc(p.replicas, rejected) && (s.kraftControls() || len(p.isr) == len(p.replicas))
+	return !p.reassigning() && s.accepts(p.replicas, p.replicas)
+}
+
+// Replicas returns the number of a topic's replicas on each broker.
+func (w *World) Replicas(topic string) map[int32]int {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	counts := map[int32]int{}
+	for _, p := range w.cluster.partitions {
+		for _, id := range p.replicas {
+			if p.topic == topic {
+				counts[id]++
+			}
+		}
+	}
+	return counts
 }
 
 // Leaders returns the number of a topic's partitions that each broker leads.

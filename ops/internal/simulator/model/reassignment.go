@@ -78,12 +78,18 @@ func (c call) alterReassignments(r *kmsg.AlterPartitionAssignmentsRequest) kmsg.
 	return response
 }
 
-// reassign follows Kafka's PartitionReassignmentReplicas. A target may be fenced, but not unregistered or cordoned.
+// accepts reports whether the controller accepts an assignment. A broker may be fenced, but not cordoned. It must be registered, except
+// in ZooKeeper mode if it already has the replica (KafkaController.validateReplicas).
+func (s *state) accepts(target, current []int32) bool {
+	return !slices.ContainsFunc(target, func(id int32) bool {
+		return s.cluster.brokers[id] == nil && (s.kraftControls() || !slices.Contains(current, id)) || s.brokerConfig(id, broker.Cordoned) != ""
+	})
+}
+
+// reassign follows Kafka's PartitionReassignmentReplicas.
 func (s *state) reassign(p *partition, target []int32) int16 {
-	for _, id := range target {
-		if s.cluster.brokers[id] == nil || s.brokerConfig(id, broker.Cordoned) != "" {
-			return invalidReplicaAssignment
-		}
+	if !s.accepts(target, p.replicas) {
+		return invalidReplicaAssignment
 	}
 	if adding := except(target, p.replicas); len(adding) > 0 {
 		p.adding = adding
@@ -150,7 +156,7 @@ func (c call) topicConfigs(topic string) (all []kmsg.DescribeConfigsResponseReso
 }
 
 func isThrottle(name string) bool {
-	return strings.Contains(name, ".throttled.") || name == broker.Cordoned
+	return strings.Contains(name, ".throttled.") || name == broker.Cordoned || name == broker.MaintenanceCordon || name == broker.RebuildRate
 }
 
 // orderThrottles gives the throttles of each broker and topic their own instant, as [connection.takeTurn] does for
@@ -164,12 +170,16 @@ func (c call) orderThrottles(request kmsg.Request) {
 	time.Sleep(time.Duration(mix(c.seed, uint64(id))%1000)*time.Microsecond + time.Duration(id))
 }
 
-// Throttles returns the throttles and cordons of the topics and of the registered brokers.
+// Throttles returns the throttles and cordons of the topics and of the registered brokers, except for the cordon of a broker in maintenance.
 func (w *World) Throttles() (all []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for key := range maps.Keys(w.cluster.configs) {
-		if id, isTopic := strconv.Atoi(key.resource); isThrottle(key.name) && (isTopic != nil || w.cluster.brokers[int32(id)] != nil) {
+		id, isTopic := strconv.Atoi(key.resource)
+		if (key.name == broker.Cordoned || key.name == broker.MaintenanceCordon) && slices.Contains(w.demoted("maintenance"), int32(id)) {
+			continue
+		}
+		if isThrottle(key.name) && (isTopic != nil || w.cluster.brokers[int32(id)] != nil) {
 			all = append(all, key.name+" on "+key.resource)
 		}
 	}

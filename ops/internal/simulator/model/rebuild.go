@@ -32,12 +32,12 @@ func (m Mutation) UnthrottledStart() string {
 	return ""
 }
 
-// RebuildSettings returns the throttled replicas and the demotions of rebuilds.
+// RebuildSettings returns the throttled replicas and the records of rebuilds.
 func (w *World) RebuildSettings() (all []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for key, value := range w.cluster.configs {
-		if strings.Contains(value, broker.RebuildMarker) || strings.HasPrefix(key.name, broker.DemotionPrefix) && strings.Contains(key.name, ".rebuild.") {
+		if strings.Contains(value, broker.RebuildMarker) || strings.Contains(key.name, "-rebuild-") {
 			all = append(all, key.name+" on "+cmp.Or(key.resource, "all brokers"))
 		}
 	}
@@ -52,9 +52,11 @@ func (w *World) Config(resource, name string) string {
 	return w.cluster.configs[configKey{resource, name}]
 }
 
-// SetConfig sets a dynamic config, as another tool would.
+// SetConfig sets a dynamic config, as another tool would. An empty value deletes it.
 func (w *World) SetConfig(resource, name, value string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.cluster.configs[configKey{resource, name}] = value
+	if w.cluster.configs[configKey{resource, name}] = value; value == "" {
+		delete(w.cluster.configs, configKey{resource, name})
+	}
 }

@@ -57,20 +57,28 @@ func (c call) metadata(r *kmsg.MetadataRequest) kmsg.Response {
 	return response
 }
 
-// createTopics assigns the replicas to the registered brokers in turn.
+// createTopics assigns the replicas to the registered brokers in turn, unless the request has an assignment.
 func (c call) createTopics(r *kmsg.CreateTopicsRequest) kmsg.Response {
 	const topicAlreadyExists, invalidReplicationFactor = 36, 38
 	response, ids := kmsg.NewPtrCreateTopicsResponse(), slices.Sorted(maps.Keys(c.cluster.brokers))
 	for _, t := range r.Topics {
-		code := c.controllerError()
+		code, assignment := c.controllerError(), make([][]int32, len(t.ReplicaAssignment))
+		for _, p := range t.ReplicaAssignment {
+			assignment[p.Partition] = p.Replicas
+		}
+		if len(assignment) == 0 && len(ids) > 0 {
+			assignment = inTurn(ids, int(t.NumPartitions), int(t.ReplicationFactor))
+		}
 		switch {
 		case code != 0:
 		case c.partition(t.Topic, 0) != nil:
 			code = topicAlreadyExists
 		case int(t.ReplicationFactor) > len(ids):
 			code = invalidReplicationFactor
+		case len(t.ReplicaAssignment) > 0 && !c.accepts(slices.Concat(assignment...), nil):
+			code = invalidReplicaAssignment
 		case !r.ValidateOnly:
-			c.mutate(Mutation{Text: "create topic " + t.Topic}, func() { c.createAssigned(t.Topic, inTurn(ids, int(t.NumPartitions), int(t.ReplicationFactor))) })
+			c.mutate(Mutation{Text: "create topic " + t.Topic}, func() { c.createAssigned(t.Topic, assignment) })
 		}
 		response.Topics = append(response.Topics, kmsg.CreateTopicsResponseTopic{Topic: t.Topic, ErrorCode: code})
 	}

@@ -142,7 +142,7 @@ func (d Document) Remaining(v cluster.View, disks map[int32]topic.Disk) (Documen
 		if _, known := disks[b.Broker]; !known {
 			return d, fmt.Errorf("broker %d did not report the sizes of its log directories", b.Broker)
 		}
-		if b.DiskBytes > 0 && float64(b.BytesAfter-b.BytesBefore) > loadOf(disks[b.Broker]).free {
+		if b.DiskBytes > 0 && float64(b.BytesAfter-b.BytesBefore) > loadOf(disks[b.Broker], topic.Dir.Room).free {
 			return d, fmt.Errorf("broker %d would exceed %.0f%% disk usage", b.Broker, 100*maxDiskUsage)
 		}
 	}
@@ -170,6 +170,8 @@ func (m Move) checkSafe(v cluster.View, p cluster.Partition) error {
 			return fmt.Errorf("broker %d is down", id)
 		case v.Cordoned(id):
 			return fmt.Errorf("broker %d is cordoned", id)
+		case v.InMaintenance(id) && slices.Contains(m.Added(), id):
+			return fmt.Errorf("broker %d is in maintenance", id)
 		}
 	}
 	if p.Offline() || p.UnderReplicated() {

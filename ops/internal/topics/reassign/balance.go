@@ -69,14 +69,14 @@ func Empty(disks map[int32]topic.Disk, paths []string) ([]DiskMove, error) {
 }
 
 func empty(id int32, d topic.Disk, draining []string) (moves []DiskMove, err error) {
-	s := newDiskPlan(d)
+	s := newDiskPlan(d, requestedRoom)
 	from := slices.DeleteFunc(slices.Clone(s.replicas), func(p topic.Partition) bool { return !slices.Contains(draining, s.at[p]) })
 	slices.SortStableFunc(from, func(a, b topic.Partition) int { return cmp.Compare(d.Partitions[b].Bytes, d.Partitions[a].Bytes) })
 	s.dirs = slices.DeleteFunc(s.dirs, func(dir string) bool { return slices.Contains(draining, dir) })
 	for _, p := range from {
 		fitting := slices.DeleteFunc(slices.Clone(s.dirs), func(dir string) bool { return !s.fits(d.Partitions[p].Bytes, dir) })
 		if len(fitting) == 0 {
-			return nil, NotReadyError{fmt.Errorf("broker %d has no other log directory with enough free space for %s-%d (%s)", id, p.Topic, p.ID, table.Bytes(d.Partitions[p].Bytes))}
+			return nil, noRoom(fmt.Errorf("broker %d has no other log directory with enough free space for %s-%d (%s)", id, p.Topic, p.ID, table.Bytes(d.Partitions[p].Bytes)))
 		}
 		s.move(p, d.Partitions[p].Bytes, slices.MinFunc(fitting, s.byBytes))
 	}
@@ -87,18 +87,18 @@ func empty(id int32, d topic.Disk, draining []string) (moves []DiskMove, err err
 type diskPlan struct {
 	// dirs are the log directories that accept replicas.
 	dirs []string
-	// used and free hold the bytes per log directory. free is -1 if the broker does not report it.
+	// used and free hold the bytes per log directory. free excludes the headroom, and is -1 if the broker does not report it.
 	used, free map[string]int64
 	total      int64
 	replicas   []topic.Partition
 	at         map[topic.Partition]string
 }
 
-func newDiskPlan(d topic.Disk) diskPlan {
+func newDiskPlan(d topic.Disk, room func(topic.Dir) int64) diskPlan {
 	s := diskPlan{used: map[string]int64{}, free: map[string]int64{}, at: map[topic.Partition]string{}}
 	for _, dir := range d.Dirs {
 		if dir.Error == "" {
-			s.used[dir.Path], s.free[dir.Path] = 0, dir.UsableBytes
+			s.used[dir.Path], s.free[dir.Path] = 0, room(dir)
 		}
 		if dir.Error == "" && !dir.Cordoned {
 			s.dirs = append(s.dirs, dir.Path)
@@ -122,7 +122,7 @@ func newDiskPlan(d topic.Disk) diskPlan {
 
 func (s diskPlan) byBytes(a, b string) int { return cmp.Compare(s.used[a], s.used[b]) }
 
-func (s diskPlan) fits(bytes int64, dir string) bool { return s.free[dir] < 0 || bytes < s.free[dir] }
+func (s diskPlan) fits(bytes int64, dir string) bool { return s.free[dir] < 0 || bytes <= s.free[dir] }
 
 func (s diskPlan) move(p topic.Partition, bytes int64, to string) {
 	s.used[s.at[p]] -= bytes
@@ -146,7 +146,7 @@ func (s diskPlan) moves(id int32, d topic.Disk) (moves []DiskMove) {
 // balance repeatedly moves the replica that best closes the gap between the fullest and the emptiest disk,
 // until the gap is within tolerance. It terminates because every step reduces the largest gap.
 func balance(id int32, d topic.Disk) []DiskMove {
-	s := newDiskPlan(d)
+	s := newDiskPlan(d, topic.Dir.Room)
 	for len(s.dirs) > 1 {
 		from, to := slices.MaxFunc(s.dirs, s.byBytes), slices.MinFunc(s.dirs, s.byBytes)
 		gap := s.used[from] - s.used[to]

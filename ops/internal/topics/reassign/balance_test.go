@@ -26,6 +26,8 @@ func brokerWithDisks(disks ...[]int64) topic.Disk {
 func TestBalance_UsesFewMoves(t *testing.T) {
 	full := brokerWithDisks([]int64{100, 100}, nil)
 	full.Dirs[1].UsableBytes = 50
+	tight := brokerWithDisks([]int64{100, 100}, nil)
+	tight.Dirs[1].TotalBytes, tight.Dirs[1].UsableBytes = 1000, 200
 	broken := brokerWithDisks([]int64{100, 100}, nil)
 	broken.Dirs[1].Error = "offline"
 	for _, c := range []struct {
@@ -40,6 +42,7 @@ func TestBalance_UsesFewMoves(t *testing.T) {
 		{"empty replicas stay", brokerWithDisks([]int64{0, 0, 0}, nil), ""},
 		{"a single disk", brokerWithDisks([]int64{100, 100}), ""},
 		{"a full disk gets nothing", full, ""},
+		{"a disk keeps its headroom", tight, ""},
 		{"a broken disk gets nothing", broken, ""},
 		{"three disks", brokerWithDisks([]int64{90, 90, 90}, nil, nil), "t-0 /disk0 /disk1, t-1 /disk0 /disk2"},
 	} {
@@ -75,7 +78,7 @@ func TestEmpty_DrainsDisk(t *testing.T) {
 			got = append(got, fmt.Sprintf("%s-%d %s", m.Topic, m.ID, m.To))
 		}
 		if err != nil {
-			got = []string{err.Error()}
+			got = []string{strings.Split(err.Error(), "\nhint: free some disk space")[0]}
 		}
 		if text := strings.Join(got, ", "); text != c.want {
 			t.Errorf("%s: got %q, want %q", c.name, text, c.want)

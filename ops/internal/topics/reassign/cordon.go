@@ -7,22 +7,25 @@ import (
 	"maps"
 	"slices"
 
+	"weir/ops/internal/connection"
 	"weir/ops/internal/topics/topic"
 	"weir/provision/broker"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/demotion"
 	"weir/provision/kafka/throttle"
 )
 
-// WhileCordoned runs drain with the brokers of r.Drain cordoned, so that they get no new partitions, and uncordons them
-// however it ends. An existing cordon belongs to someone else and stays unchanged. The cluster must support KIP-1066.
-func (r Run) WhileCordoned(ctx context.Context, drain func() error) error {
+// WhileCordoned runs drain with the brokers of r.Drain cordoned, so that they get no new partitions, and uncordons them however it ends,
+// unless they are now empty and in maintenance. An existing cordon stays unchanged. The cluster must support KIP-1066.
+func (r Run) WhileCordoned(ctx context.Context, admin *cluster.Admin, drain func() error) error {
 	view, err := r.view(ctx)
 	if err != nil {
 		return err
 	}
 	var ours []Throttle
+	var ids []int32
 	for _, id := range r.Drain {
-		cordon := Throttle{Broker: id, Name: broker.Cordoned, Value: broker.AllLogDirs}
+		cordon := demotion.Cordon(id)
 		if _, live := view.Brokers[id]; !live {
 			continue
 		}
@@ -31,7 +34,7 @@ func (r Run) WhileCordoned(ctx context.Context, drain func() error) error {
 			return err
 		}
 		if existing.Of(cordon) == "" {
-			ours = append(ours, cordon)
+			ours, ids = append(ours, cordon), append(ids, id)
 		}
 	}
 	if err := r.Log.hold(ours, ours); err != nil {
@@ -40,20 +43,62 @@ func (r Run) WhileCordoned(ctx context.Context, drain func() error) error {
 	if err = throttle.Set(ctx, r.Session, ours); err == nil {
 		err = drain()
 	}
-	return errors.Join(err, r.release(ctx, ours))
+	if err == nil {
+		err = KeepDrained(ctx, admin, ids...)
+	}
+	if err = errors.Join(err, r.release(ctx, ours)); err == nil {
+		admin.ReadCordons(ctx, &view)
+		admin.AwaitUncordoned(ctx, slices.DeleteFunc(ids, view.Cordoned)...)
+	}
+	return err
 }
 
-// pinned reports whether a plan leaves a partition unchanged because it has a replica on a cordoned broker. The controller
-// rejects every assignment that names such a broker, so a partition that must change loses that replica too.
+// KeepDrained keeps new replicas off the brokers in maintenance that a drain has emptied. The drain itself has cordoned those in own.
+func KeepDrained(ctx context.Context, admin *cluster.Admin, own ...int32) error {
+	view, err := admin.View(ctx)
+	if err != nil || len(view.Demotions) == 0 {
+		return err
+	}
+	return demotion.UpdateCordons(ctx, admin, view, own...)
+}
+
+// outlastsDrain reports whether a setting is a cordon that now belongs to the broker's maintenance.
+func (r Run) outlastsDrain(ctx context.Context, t Throttle) bool {
+	if t.Name != broker.Cordoned {
+		return false
+	}
+	owner := demotion.CordonOwner(t.Broker)
+	values, _ := throttle.Read(context.WithoutCancel(ctx), r.Session, []Throttle{owner}) // if it is lifted by mistake, ops repair restores it
+	return values.Of(owner) != ""
+}
+
+// OwnsCordon reports whether weir has cordoned a broker, for its maintenance or for a drain. dir holds the record of this host's runs. A drain
+// that runs on another host is recognized by its moves.
+func OwnsCordon(ctx context.Context, s *connection.Session, dir string, id int32) bool {
+	if record, _ := readRecord(RecordFile(dir)); slices.Contains(record.Throttles, demotion.Cordon(id)) || (Run{Session: s}).outlastsDrain(ctx, demotion.Cordon(id)) {
+		return true
+	}
+	moving, _ := s.Reassignments(ctx)
+	return slices.ContainsFunc(moving, func(m broker.Reassignment) bool { return slices.Contains(m.Removing, id) })
+}
+
+// pinned reports whether a plan leaves a partition unchanged because it has a replica on an excluded broker. The controller
+// rejects every assignment that names a cordoned one, so a partition that must change loses that replica too.
 func pinned(v cluster.View, p cluster.Partition, mustChange bool) bool {
-	return !mustChange && slices.ContainsFunc(p.Replicas, v.Cordoned)
+	return !mustChange && slices.ContainsFunc(p.Replicas, v.Excluded)
 }
 
-// CordonWarnings describes how cordons affect a plan that drains the given brokers.
-func CordonWarnings(v cluster.View, drained []int32) (warnings []string) {
-	for _, id := range slices.Sorted(maps.Keys(v.Cordons)) {
-		if v.Cordoned(id) && !slices.Contains(drained, id) {
+// PlacementWarnings describes how cordons and maintenance affect the moves of a plan that drains the given brokers.
+func PlacementWarnings(v cluster.View, moves []Move, drained []int32) (warnings []string) {
+	for _, id := range slices.Sorted(maps.Keys(v.Brokers)) {
+		switch {
+		case slices.Contains(drained, id):
+		case v.Drained(id):
+			warnings = append(warnings, fmt.Sprintf("broker %d is drained and in maintenance, so it receives no replicas", id))
+		case v.Cordoned(id):
 			warnings = append(warnings, fmt.Sprintf("broker %d is cordoned (%s): it receives no new replicas, and its partitions can be reassigned only by moving them off this broker", id, broker.Cordoned))
+		case v.InMaintenance(id) && slices.ContainsFunc(moves, func(m Move) bool { return slices.Contains(m.Added(), id) }):
+			warnings = append(warnings, fmt.Sprintf("broker %d is in maintenance, but receives replicas, because the requested placement needs it", id))
 		}
 	}
 	return warnings

@@ -18,6 +18,9 @@ type layout struct {
 	replicas, leads tally
 	// splitDemoted is [cluster.View.SplitDemoted].
 	splitDemoted func([]int32) (others, demoted []int32)
+	// avoided is [cluster.View.Avoided], and space tracks the free space, for [layout.nextBroker].
+	avoided func(int32) bool
+	space   space
 	// fixed holds the preferred leaders of the partitions that were dropped from parts.
 	fixed []demotion.Choice
 	// changes counts the replica moves and leader changes so far.
@@ -112,6 +115,7 @@ func (l *layout) place(p *part) {
 		id := l.nextBroker(p)
 		p.to = append(p.to, id)
 		l.replicas.add(p.Topic, id, 1)
+		l.space.take(p, id)
 	}
 	if p.to[0] == p.from[0] {
 		return
@@ -124,17 +128,15 @@ func (l *layout) place(p *part) {
 	l.lead(p, l.leastLoaded(l.leads, p.Topic, inSync))
 }
 
-// nextBroker returns the broker for an additional replica, from a rack that has the fewest replicas of the
-// partition.
+// nextBroker returns the broker for an additional replica. Its criteria are, in this order, enough free space, a rack with the fewest
+// replicas of the partition, a broker that is not avoided, and the fewest replicas.
 func (l *layout) nextBroker(p *part) int32 {
-	crowd := len(p.to)
-	free := func(id int32) bool { return !slices.Contains(p.to, id) }
-	for _, id := range l.targets {
-		if free(id) {
-			crowd = min(crowd, l.rackPeers(p, id))
-		}
-	}
-	return l.leastLoaded(l.replicas, p.Topic, func(id int32) bool { return free(id) && l.rackPeers(p, id) == crowd })
+	worse := map[bool]int{true: 1}
+	free := slices.DeleteFunc(slices.Clone(l.targets), func(id int32) bool { return slices.Contains(p.to, id) })
+	return slices.MinFunc(free, func(a, b int32) int {
+		return cmp.Or(cmp.Compare(worse[!l.space.fits(p, a)], worse[!l.space.fits(p, b)]), cmp.Compare(l.rackPeers(p, a), l.rackPeers(p, b)),
+			cmp.Compare(worse[l.avoided(a)], worse[l.avoided(b)]), l.replicas.compare(p.Topic, a, b), cmp.Compare(a, b))
+	})
 }
 
 // rackPeers returns how many of a partition's other replicas are in the same rack as broker id.

@@ -47,9 +47,10 @@ func sharedThrottles(b *sarama.Broker, view cluster.View) (all []Throttle, err e
 	for _, name := range view.TopicNames() {
 		queries = append(queries, broker.ConfigQuery{Subject: broker.Topic(name), Names: broker.TopicThrottles})
 	}
-	responses, err := broker.Settings(b, append(queries, broker.ConfigQuery{Subject: broker.AllBrokers(), Names: broker.BrokerThrottles})...)
+	responses, err := broker.Settings(b, append(queries, broker.ConfigQuery{Subject: broker.AllBrokers()})...)
 	rebuilding := false
 	for _, a := range responses {
+		rebuilding = rebuilding || slices.ContainsFunc(cluster.DemotionsOf(a.Records), func(d cluster.Demotion) bool { return d.Kind == cluster.Rebuild })
 		values, t := a.Overrides(), Throttle{Topic: a.Subject.Name}
 		if a.Subject == broker.AllBrokers() {
 			t.Broker = throttle.AllBrokers

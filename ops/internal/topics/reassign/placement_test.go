@@ -9,6 +9,7 @@ import (
 
 	"weir/ops/internal/topics/topic"
 	"weir/provision/broker"
+	"weir/provision/kafka/cluster"
 )
 
 func TestRackWarnings(t *testing.T) {
@@ -82,6 +83,76 @@ func TestCordons(t *testing.T) {
 			t.Errorf("got %+v, want one move to /disk2", moves)
 		}
 	})
+}
+
+func TestMaintenance_ReceivesReplicasOnlyIfNeeded(t *testing.T) {
+	for name, c := range map[string]struct {
+		drained bool
+		request Request
+		// want is part of the warnings or of the error.
+		receives bool
+		want     string
+	}{
+		"drain":                    {request: Request{Remove: []int32{0}}},
+		"one more replica":         {request: Request{Replicas: 3}},
+		"all brokers":              {request: Request{Replicas: 4}, receives: true, want: "broker 3 is in maintenance, but receives replicas"},
+		"named after a drain":      {drained: true, request: Request{To: []int32{0, 1, 2, 3}}, want: "so it receives no replicas"},
+		"all brokers, one drained": {drained: true, request: Request{Replicas: 4}, want: "needs 4 brokers, but broker 3 is drained"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSizedCluster(100*gigabyte, 100*gigabyte, 100*gigabyte, 100*gigabyte)
+			for i := range int32(6) {
+				s = s.add("t", i, gigabyte, i%3, (i+1)%3)
+			}
+			s.Demotions = []cluster.Demotion{{Broker: 3, Kind: cluster.Maintenance, Drained: c.drained}}
+			receives := func(moves []Move) bool {
+				return slices.ContainsFunc(moves, func(m Move) bool { return slices.Contains(m.To, 3) })
+			}
+			moves, err := Plan(s.View, c.request)
+			if got := fmt.Sprint(PlacementWarnings(s.View, moves, nil), err); receives(moves) != c.receives || !strings.Contains(got, c.want) || err != nil && c.want == "" {
+				t.Errorf("got %v and %s", moves, got)
+			}
+			if moves, err := rebalanceMoves(s.View, s.disks, RebalanceOptions{Remove: c.request.Remove}); err != nil || receives(moves) {
+				t.Errorf("by size: got %v, %v", moves, err)
+			}
+		})
+	}
+}
+
+func TestRebalance_KeepsAReplicaOnADrainedBroker(t *testing.T) {
+	s := newSizedCluster(100*gigabyte, 100*gigabyte, 100*gigabyte).add("t", 0, gigabyte, 0, 2)
+	s.Demotions = []cluster.Demotion{{Broker: 2, Kind: cluster.Maintenance, Drained: true}}
+	if moves, err := rebalanceMoves(s.View, s.disks, RebalanceOptions{}); err != nil || len(moves) > 0 {
+		t.Errorf("got %v, %v; want no move", moves, err)
+	}
+}
+
+func TestPlan_KeepsHeadroom(t *testing.T) {
+	for name, c := range map[string]struct {
+		bytes   int64
+		request Request
+		limit   float64
+		want    string
+	}{
+		"a broker with room is chosen": {bytes: 10 * gigabyte, request: Request{Remove: []int32{0}}, want: "[2]"},
+		"a named broker is too full":   {bytes: 10 * gigabyte, request: Request{To: []int32{1}}, want: "broker 1 has too little free disk space"},
+		"a higher limit":               {bytes: 10 * gigabyte, request: Request{To: []int32{1}}, limit: 0.99, want: "[1]"},
+		"a tiny replica":               {bytes: 1000, request: Request{To: []int32{1}}, want: "[1]"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSizedCluster(100*gigabyte, 100*gigabyte, 100*gigabyte).add("other", 0, 86*gigabyte, 1).add("t", 0, c.bytes, 0)
+			Run{MaxDiskUsage: c.limit}.LimitDisks(s.View, s.disks)
+			c.request.Topics, c.request.Disks = []string{"t"}, s.disks
+			moves, err := Plan(s.View, c.request)
+			got := fmt.Sprint(err)
+			if len(moves) == 1 {
+				got = fmt.Sprint(moves[0].To)
+			}
+			if !strings.HasPrefix(got, c.want) {
+				t.Errorf("got %s, want %s", got, c.want)
+			}
+		})
+	}
 }
 
 func TestLevel_JBODCapacity(t *testing.T) {

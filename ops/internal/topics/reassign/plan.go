@@ -13,7 +13,6 @@ import (
 	"slices"
 
 	"weir/ops/internal/topics/topic"
-	"weir/provision/broker"
 	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
@@ -35,6 +34,8 @@ type Request struct {
 	Declared []int32
 	// Kafka is the brokers' version. Since 3.7, min.insync.replicas is capped at the replication factor.
 	Kafka kafka.Version
+	// Disks holds the brokers' replicas and log directories. The free space of a broker that is missing is not checked.
+	Disks map[int32]topic.Disk
 }
 
 // NotReadyError wraps an error that is caused by the cluster's current state rather than by the request, so that the
@@ -115,7 +116,7 @@ func (w Request) Drained(v cluster.View) bool {
 }
 
 // Plan returns the fewest moves that satisfy the request, sorted by topic and partition. New replicas go to the
-// brokers that have the fewest.
+// brokers that have the fewest, among those with enough free space.
 func Plan(v cluster.View, w Request) ([]Move, error) {
 	chosen := v.With(func(p cluster.Partition) bool { return w.selects(p) && !pinned(v, p, w.violatedBy(p)) })
 	targets, err := w.check(v, chosen)
@@ -123,6 +124,8 @@ func Plan(v cluster.View, w Request) ([]Move, error) {
 		return nil, err
 	}
 	l := &layout{targets: targets, racks: v.Racks, splitDemoted: v.SplitDemoted, of: map[string]*topicLayout{}, replicas: newTally(), leads: newTally()}
+	v.MarkNearlyFull(w.Disks)
+	l.avoided, l.space = v.Avoided, newSpace(w.Disks)
 	for _, p := range chosen {
 		l.add(p, w.Replicas)
 	}
@@ -135,6 +138,9 @@ func Plan(v cluster.View, w Request) ([]Move, error) {
 		l.spreadLeads()
 	} else {
 		l.spreadLost()
+	}
+	if err := newSpace(w.Disks).check(l.parts); err != nil {
+		return nil, err
 	}
 	return l.moves(), nil
 }
@@ -174,13 +180,12 @@ func (w Request) check(v cluster.View, chosen []cluster.Partition) ([]int32, err
 	if w.Replicas < 0 {
 		return nil, fmt.Errorf("invalid replication factor %d: must be at least 1", w.Replicas)
 	}
-	cordoned := slices.DeleteFunc(slices.Clone(targets), func(id int32) bool { return !v.Cordoned(id) })
-	targets = slices.DeleteFunc(targets, v.Cordoned)
+	excluded := slices.DeleteFunc(slices.Clone(targets), func(id int32) bool { return !v.Excluded(id) })
+	targets = slices.DeleteFunc(targets, v.Excluded)
 	for _, p := range chosen {
 		if need := cmp.Or(w.Replicas, len(p.Replicas)); need > len(targets) {
-			if need <= len(targets)+len(cordoned) {
-				return nil, NotReadyError{hint.Wrap(fmt.Errorf("partition %s needs %s, but broker %d is cordoned", p, phrase.Count(need, "broker"), cordoned[0]),
-					"if the cordon is no longer needed, run `ops config set broker %d --unset %s`", cordoned[0], broker.Cordoned)}
+			if need <= len(targets)+len(excluded) {
+				return nil, NotReadyError{fmt.Errorf("partition %s needs %s, but %w", p, phrase.Count(need, "broker"), v.ExclusionError(excluded[0]))}
 			}
 			err := fmt.Errorf("not enough brokers for partition %s: need %d, have %d %v", p, need, len(targets), targets)
 			if len(targets) > 0 {

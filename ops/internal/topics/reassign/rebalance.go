@@ -11,6 +11,7 @@ import (
 	"weir/ops/internal/topics/topic"
 	"weir/ops/internal/topics/traffic"
 	"weir/ops/internal/ui/table"
+	"weir/provision/broker"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/demotion"
 )
@@ -37,7 +38,7 @@ const (
 	// Balancing further would copy a lot of data for little gain.
 	balanceTolerance = 0.1
 	// maxDiskUsage is the usage above which a disk receives no more replicas.
-	maxDiskUsage = 0.85
+	maxDiskUsage = broker.MaxDiskUsage
 	// negligibleSize is the size, as a fraction of the mean usage, below which a replica is moved only to
 	// balance replica counts.
 	negligibleSize = 0.001
@@ -94,7 +95,7 @@ func (l *balancer) document(v cluster.View, disks map[int32]topic.Disk, w Rebala
 		slices.SortStableFunc(moves, func(a, b Move) int { return cmp.Compare(min(1, len(a.Added())), min(1, len(b.Added()))) })
 	}
 	d := Show(v, moves, disks)
-	d.drains, d.Warnings = len(w.Remove) > 0, append(d.Warnings, CordonWarnings(v, w.Remove)...)
+	d.drains, d.Warnings = len(w.Remove) > 0, append(d.Warnings, PlacementWarnings(v, moves, w.Remove)...)
 	if w.Traffic != nil {
 		leaders, _ := l.splitDemoted(l.targets)
 		d.addTraffic(v, w.Traffic, leaders, l.traffic == nil)
@@ -122,9 +123,9 @@ func newBalancer(v cluster.View, disks map[int32]topic.Disk, w RebalanceOptions)
 		if !known {
 			return nil, NotReadyError{fmt.Errorf("broker %d did not report the sizes of its log directories", id)}
 		}
-		b := loadOf(d)
+		b := loadOf(d, topic.Dir.Room)
 		b.id, b.index, b.rack = id, len(l.byUsage), v.Racks[id]
-		b.eligible, b.demoted = len(w.To) == 0 || slices.Contains(w.To, id), v.Demoted(id)
+		b.eligible, b.demoted = !v.InMaintenance(id) && (len(w.To) == 0 || slices.Contains(w.To, id)), v.Demoted(id)
 		l.loads[id], l.byUsage = b, append(l.byUsage, b)
 	}
 	if err := l.measure(disks); err != nil {
@@ -172,7 +173,7 @@ type load struct {
 
 // loadOf sums up a broker's disks. Files of other programs reduce the available space but do not count as
 // Kafka's data.
-func loadOf(d topic.Disk) *load {
+func loadOf(d topic.Disk, roomOf func(topic.Dir) int64) *load {
 	l := &load{used: float64(d.Used()), canEnter: map[string]bool{}}
 	replicas := map[string]int{}
 	for _, r := range d.Partitions {
@@ -180,7 +181,7 @@ func loadOf(d topic.Disk) *load {
 	}
 	for _, dir := range d.Dirs {
 		if dir.TotalBytes > 0 && !dir.Cordoned {
-			room := max(0, float64(dir.UsableBytes)-(1-maxDiskUsage)*float64(dir.TotalBytes))
+			room := float64(max(0, roomOf(dir)))
 			l.free, l.dirs = l.free+room, append(l.dirs, logDir{replicas[dir.Path], room})
 		}
 	}
@@ -220,7 +221,7 @@ type balancer struct {
 	loads map[int32]*load
 	// byUsage has the same brokers, and is sorted before each move.
 	byUsage []*load
-	// pinned has the partitions that a cordon keeps out of the layout.
+	// pinned has the partitions that an excluded broker keeps out of the layout.
 	pinned []cluster.Partition
 	// mean is the fraction of all capacity that is used.
 	mean float64
@@ -237,8 +238,8 @@ func (l *balancer) addSized(p cluster.Partition, disks map[int32]topic.Disk, cho
 	one.replicaBytes = float64(disks[p.Leader].Partitions[p.Key()].Bytes)
 	for _, id := range p.Replicas {
 		one.held[id] = float64(disks[id].Partitions[p.Key()].Bytes)
-		if broker := l.loads[id]; broker != nil {
-			broker.parts = append(broker.parts, one)
+		if b := l.loads[id]; b != nil {
+			b.parts = append(b.parts, one)
 		}
 	}
 }
@@ -306,9 +307,10 @@ func (l *balancer) balance() {
 }
 
 // replaceDrained places new replicas for the ones on drained brokers, largest first. It prefers the rack with
-// the fewest replicas of the partition, then the broker with the fewest replicas of the topic, then the lowest
-// disk usage.
+// the fewest replicas of the partition, then a broker that is not in maintenance, then the broker with the fewest replicas of the
+// topic, then the lowest disk usage.
 func (l *balancer) replaceDrained() error {
+	eligible := map[bool]int{false: 1}
 	bySize := slices.SortedStableFunc(slices.Values(l.parts), func(a, b *part) int { return cmp.Compare(b.replicaBytes, a.replicaBytes) })
 	for _, p := range bySize {
 		for len(p.to) < p.want {
@@ -318,8 +320,8 @@ func (l *balancer) replaceDrained() error {
 				return NotReadyError{fmt.Errorf("no other broker can take %s (%s) without exceeding %.0f%% disk usage", p, table.Bytes(int64(replicaBytes)), 100*maxDiskUsage)}
 			}
 			to := slices.MinFunc(free, func(a, b int32) int {
-				return cmp.Or(cmp.Compare(l.rackPeers(p, a), l.rackPeers(p, b)), cmp.Compare(l.replicas.of[p.Topic][a], l.replicas.of[p.Topic][b]),
-					cmp.Compare(l.loads[a].usage(), l.loads[b].usage()), cmp.Compare(a, b))
+				return cmp.Or(cmp.Compare(l.rackPeers(p, a), l.rackPeers(p, b)), cmp.Compare(eligible[l.loads[a].eligible], eligible[l.loads[b].eligible]),
+					cmp.Compare(l.replicas.of[p.Topic][a], l.replicas.of[p.Topic][b]), cmp.Compare(l.loads[a].usage(), l.loads[b].usage()), cmp.Compare(a, b))
 			})
 			p.to = append(p.to, to)
 			l.replicas.add(p.Topic, to, 1)

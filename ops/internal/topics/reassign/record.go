@@ -71,14 +71,7 @@ func OpenLog(dir string) (*Log, Record, error) {
 		return nil, Record{}, &BusyError{path}
 	}
 	l := &Log{file: file, path: path}
-	text, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return l, Record{}, nil
-	}
-	var r Record
-	if err == nil {
-		err = json.Unmarshal(text, &r)
-	}
+	r, err := readRecord(path)
 	if err != nil {
 		l.Close()
 		return nil, Record{}, hint.Wrap(fmt.Errorf("read the record of the previous reassignment from %s: %w", path, err),
@@ -86,6 +79,18 @@ func OpenLog(dir string) (*Log, Record, error) {
 	}
 	l.batch = r
 	return l, r, nil
+}
+
+// readRecord returns an empty record if the file does not exist.
+func readRecord(path string) (r Record, err error) {
+	text, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return r, nil
+	}
+	if err == nil {
+		err = json.Unmarshal(text, &r)
+	}
+	return r, err
 }
 
 // hold replaces some of the held settings with others.

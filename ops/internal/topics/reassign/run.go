@@ -46,6 +46,8 @@ type Run struct {
 	// partitions as long as it copies at most Small bytes.
 	Batch           int
 	SmallBatchBytes int64
+	// MaxDiskUsage is the fraction up to which a plan may fill a disk, or 0 for the default.
+	MaxDiskUsage float64
 	// Drain lists the brokers that the run drains.
 	Drain []int32
 	// Canary sends canary traffic during the run. Each batch waits for it to succeed before the next one

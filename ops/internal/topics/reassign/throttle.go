@@ -97,6 +97,9 @@ func (r Run) claim(ctx context.Context, wanted []Throttle) (ours []Throttle, err
 
 // declared reports whether the stack file gives the setting a value.
 func declared(c inventory.Cluster, t Throttle) bool {
+	if t.Topic == "" {
+		return t.Broker == throttle.AllBrokers && c.Kafka.Throttles[t.Name] != ""
+	}
 	return slices.ContainsFunc(c.Topics, func(d inventory.Topic) bool { return d.Name == t.Topic && d.Config[t.Name] != "" })
 }
 
@@ -109,6 +112,9 @@ func (r Run) release(ctx context.Context, all []Throttle) error {
 	view, unknown := r.viewOnce(context.WithoutCancel(ctx))
 	var reachable, deferred []Throttle
 	for _, t := range all {
+		if r.outlastsDrain(ctx, t) {
+			continue
+		}
 		if _, live := view.Brokers[t.Broker]; live || t.Topic != "" || unknown != nil {
 			reachable = append(reachable, t)
 		} else if slices.Contains(slices.Collect(maps.Values(r.Session.Cluster.Kafka.Brokers)), t.Broker) {

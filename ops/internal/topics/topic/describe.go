@@ -28,6 +28,8 @@ type Description struct {
 	Internal          bool   `json:"internal"`
 	Declared          bool   `json:"declared"`
 	ReplicationFactor int    `json:"replicationFactor"`
+	// MaxReplicas is set if some partitions have more replicas than ReplicationFactor.
+	MaxReplicas int `json:"maxReplicas,omitempty"`
 	// Drift lists the differences from the topic's declaration in the stack file.
 	Drift      []string `json:"drift,omitempty"`
 	Partitions []State  `json:"partitions"`
@@ -62,7 +64,7 @@ func Describe(ctx context.Context, s *connection.Session, name string) (Descript
 	if len(partitions) == 0 {
 		return Description{}, view.NoTopic(name)
 	}
-	d := Description{Name: name, Internal: internaltopic.Reserved(name)}
+	d := Description{Name: name, Internal: internaltopic.Reserved(name), MaxReplicas: cluster.MaxReplicas(partitions)}
 	sizes, sizeErrs := Sizes(ctx, s, view.Brokers)
 	earliest, _ := Offsets(ctx, s, view, partitions, Earliest)
 	latest, failed := Offsets(ctx, s, view, partitions, Latest)
@@ -128,7 +130,11 @@ func Config(ctx context.Context, s *connection.Session, view cluster.View, name 
 // Write writes a topic as human-readable text.
 func Write(w io.Writer, d Description, style table.Style) error {
 	var out strings.Builder
-	fmt.Fprintf(&out, "topic %s: %s, %s", d.Name, phrase.Count(len(d.Partitions), "partition"), phrase.Count(d.ReplicationFactor, "replica"))
+	replicas := phrase.Count(d.ReplicationFactor, "replica")
+	if d.MaxReplicas > 0 {
+		replicas = cluster.ReplicaRange(d.ReplicationFactor, d.MaxReplicas) + " replicas"
+	}
+	fmt.Fprintf(&out, "topic %s: %s, %s", d.Name, phrase.Count(len(d.Partitions), "partition"), replicas)
 	switch {
 	case kafka.Topic{Config: d.Config}.Restoring():
 		out.WriteString(", with an unfinished restore (docs/backups.md#resume-a-restore)\n")

@@ -31,8 +31,10 @@ type Summary struct {
 	Name              string `json:"name"`
 	Partitions        int    `json:"partitions"`
 	ReplicationFactor int    `json:"replicationFactor"`
-	UnderReplicated   int    `json:"underReplicated"`
-	Leaderless        int    `json:"leaderless"`
+	// MaxReplicas is set if some partitions have more replicas than ReplicationFactor.
+	MaxReplicas     int `json:"maxReplicas,omitempty"`
+	UnderReplicated int `json:"underReplicated"`
+	Leaderless      int `json:"leaderless"`
 	// Bytes is the total size of the replicas on the brokers that responded.
 	Bytes    int64 `json:"bytes"`
 	Internal bool  `json:"internal"`
@@ -56,7 +58,7 @@ func ListAll(ctx context.Context, s *connection.Session, internal bool) (List, e
 func summaries(view cluster.View, sizes map[int32]Disk, declared []inventory.Topic) []Summary {
 	all, byTopic := []Summary{}, view.ByTopic()
 	for _, name := range view.TopicNames() {
-		t := Summary{Name: name, Internal: internaltopic.Reserved(name), Partitions: len(byTopic[name])}
+		t := Summary{Name: name, Internal: internaltopic.Reserved(name), Partitions: len(byTopic[name]), MaxReplicas: cluster.MaxReplicas(byTopic[name])}
 		t.Declared = slices.ContainsFunc(declared, func(d inventory.Topic) bool { return d.Name == name })
 		t.ReplicationFactor, t.UnderReplicated, t.Leaderless = cluster.Tally(byTopic[name])
 		for _, p := range byTopic[name] {
@@ -120,7 +122,7 @@ func WriteList(w io.Writer, list List, style table.Style) error {
 		if one.UnderReplicated+one.Leaderless > 0 {
 			add = t.BadRow
 		}
-		add(one.Name, strconv.Itoa(one.Partitions), strconv.Itoa(one.ReplicationFactor), state, table.Bytes(one.Bytes), yesNo(one.Declared))
+		add(one.Name, strconv.Itoa(one.Partitions), cluster.ReplicaRange(one.ReplicationFactor, one.MaxReplicas), state, table.Bytes(one.Bytes), yesNo(one.Declared))
 	}
 	_, err := t.WriteTo(w)
 	return err
