@@ -62,6 +62,9 @@ func (d *day) act() {
 		}
 		all = append(all, slices.Repeat([]action{a}, a.weight)...)
 	}
+	if len(d.observed.replicas) == 0 { // most actions need a topic
+		all = []action{{run: (*day).createTopic}, {run: (*day).createAsClient}, {run: (*day).editStackFile}}
+	}
 	for steps := d.steps; d.steps == steps; {
 		pick(d, all).run(d)
 	}

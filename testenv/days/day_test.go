@@ -199,7 +199,11 @@ func (d *day) checkAnnouncements(s step, r result, before facts) {
 		} else {
 			d.records.expose(name, e) // from expirable to compactable, for records that were written in between
 		}
-		if raised > 0 && s.request == nil && !regexp.MustCompile(announcement).MatchString(r.output) {
+		switch {
+		case raised == 0 || s.request != nil:
+		case commandOf(s.line) == "ops repair":
+			d.fault(r, "the repair lets Kafka delete %d records of topic %s, although it promises to delete no data", raised, name)
+		case !regexp.MustCompile(announcement).MatchString(r.output):
 			d.fault(r, "the step lets Kafka delete %d records of topic %s, and its output does not say so", raised, name)
 		}
 	}
