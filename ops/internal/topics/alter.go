@@ -70,6 +70,10 @@ func (a commands) alterTopic(ctx context.Context, s *connection.Session, k *app.
 	}
 	defer admin.Close()
 	current, err := admin.Describe(ctx, name)
+	if errors.Is(err, kafka.ErrNoTopic) {
+		v, _ := admin.View(ctx) // without a view, the error suggests no similar name
+		return v.NoTopic(name)
+	}
 	if err != nil {
 		return err
 	}

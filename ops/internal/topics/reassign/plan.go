@@ -188,13 +188,14 @@ func (w Request) check(v cluster.View, chosen []cluster.Partition) ([]int32, err
 				return nil, NotReadyError{fmt.Errorf("partition %s needs %s, but %w", p, phrase.Count(need, "broker"), v.ExclusionError(excluded[0]))}
 			}
 			err := fmt.Errorf("not enough brokers for partition %s: need %d, have %d %v", p, need, len(targets), targets)
+			remedy := ""
 			if len(targets) > 0 {
-				err = fmt.Errorf("%w; to keep fewer replicas, pass --replication-factor %d", err, len(targets))
+				remedy = fmt.Sprintf("; to keep fewer replicas, pass --replication-factor %d", len(targets))
 			}
 			if len(lost) > 0 {
-				err = NotReadyError{fmt.Errorf("%w; unavailable brokers: %v", err, lost)}
+				return nil, NotReadyError{fmt.Errorf("%w; unavailable brokers: %v; start them first%s", err, lost, remedy)}
 			}
-			return nil, err
+			return nil, fmt.Errorf("%w%s", err, remedy)
 		}
 		if w.Replicas > 0 && w.Replicas < w.Kafka.InSync(p.MinISR, w.Replicas) {
 			return nil, hint.Wrap(fmt.Errorf("partition %s has min.insync.replicas=%d, so it would reject writes with replication factor %d", p, p.MinISR, w.Replicas),

@@ -94,7 +94,7 @@ func TestPlan_RejectsImpossibleRequests(t *testing.T) {
 		{"a partition without a leader", offline, Request{Remove: []int32{0}}, "has no leader", true},
 		{"a broker that has lost its session", view(2, []int32{0, 1}), Request{To: []int32{0, 2}, Declared: []int32{0, 1, 2}}, "broker 2 is unavailable; check it with `ops status`", true},
 		{"an empty broker that is down", view(2, []int32{0, 1}), Request{Remove: []int32{2}, Declared: []int32{0, 1, 2}}, "broker 2 is not registered and has no replicas", true},
-		{"too few brokers because one is down", view(2, []int32{0, 1, 2}), Request{Replicas: 3, Declared: []int32{0, 1, 2}}, "unavailable brokers: [2]", true},
+		{"too few brokers because one is down", view(2, []int32{0, 1, 2}), Request{Replicas: 3, Declared: []int32{0, 1, 2}}, "unavailable brokers: [2]; start them first", true},
 	} {
 		if _, err := Plan(c.view, c.req); err == nil || !strings.Contains(err.Error(), c.want) || errors.As(err, new(NotReadyError)) != c.unready {
 			t.Errorf("%s: got %v, want %q, unready %t", c.name, err, c.want, c.unready)
