@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -80,8 +81,7 @@ func TestRecreatedTopics_Soak(t *testing.T) {
 		c.plainCreate(t, "old-records", "min.insync.replicas=1")
 		wantAll(t, c.run(t, 0, "verify --only topics"), "a broker that restarts without weir may apply", "retention.ms to topic regained")
 
-		c.on(t, "k-3", "systemctl restart weir-kafka.service")
-		eventually(t, "all replicas are in sync", func() bool { _, lagging := c.kcatLeaders(t, ""); return lagging == 0 })
+		c.restart(t, "k-3")
 		c.wantSettings(t, "regained", "", "", "retention.ms=3600000") // Kafka still has the defect
 		for _, topic := range []string{"deleted-by-ops", "created-by-ops", "declared"} {
 			c.wantSettings(t, topic, "", "", "")
@@ -99,7 +99,7 @@ func TestRecreatedTopics_Soak(t *testing.T) {
 		wantAll(t, c.run(t, 10, "doctor"), found)
 		wantAll(t, c.run(t, 0, "repair --yes --no-verify"), "removed retention.ms=3600000 from topic regained", "topic old-records keeps retention.ms=-1")
 		c.wantSettings(t, "regained", "", "", "")
-		c.run(t, 0, "config set topic old-records retention.ms=-1 --yes")
+		c.wantSettings(t, "old-records", slices.Repeat([]string{"min.insync.replicas=1 retention.ms=-1"}, 3)...)
 		c.run(t, 0, "verify --only topics")
 	})
 	t.Run("broker_down", func(t *testing.T) {
@@ -114,6 +114,16 @@ func TestRecreatedTopics_Soak(t *testing.T) {
 		c.fill(t, "absent")
 		c.wantSettings(t, "missed", "", "", "")
 		c.wantSettings(t, "absent", "", "", "")
+	})
+	t.Run("only_replica_down", func(t *testing.T) {
+		c.leave(t, "offline", "retention.ms=-1")
+		c.plainCreate(t, "offline", "min.insync.replicas=1")
+		c.restart(t, "k-3")
+		c.produce(t, "offline", time.Now().AddDate(-1, 0, 0))
+		*c.filled = append(*c.filled, "offline")
+		c.on(t, "k-3", "systemctl stop weir-kafka.service")
+		wantAll(t, c.run(t, 0, "repair --yes --no-verify"), "topic offline keeps retention.ms=-1")
+		c.wantSettings(t, "offline", slices.Repeat([]string{"min.insync.replicas=1 retention.ms=-1"}, 3)...)
 	})
 	t.Run("cluster_stopped", func(t *testing.T) {
 		c.leave(t, "stopped", "retention.ms=1000", "cleanup.policy=compact,delete")
@@ -159,6 +169,13 @@ func (c recreatedCluster) apply(t *testing.T, config string) {
 func (c recreatedCluster) on(t *testing.T, machine, script string) string {
 	t.Helper()
 	return on(t, testenv.Machine{Stack: c.stack, Name: machine}, script)
+}
+
+// restart restarts a broker without weir.
+func (c recreatedCluster) restart(t *testing.T, machine string) {
+	t.Helper()
+	c.on(t, machine, "systemctl restart weir-kafka.service")
+	eventually(t, "all replicas are in sync", func() bool { _, lagging := c.kcatLeaders(t, ""); return lagging == 0 })
 }
 
 // plainCreate creates a topic without weir. Broker 3 leads it, and is the only replica if one is enough.
@@ -277,5 +294,6 @@ func topicSettingsOn(address, topic string) string {
 			all = append(all, e.Name+"="+e.Value)
 		}
 	}
+	slices.Sort(all)
 	return strings.Join(all, " ")
 }

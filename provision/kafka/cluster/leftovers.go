@@ -16,6 +16,7 @@ import (
 
 	"weir/provision/broker"
 	"weir/provision/configdef"
+	"weir/provision/kafka"
 	"weir/provision/kafka/leftover"
 	"weir/provision/remote"
 	"weir/provision/rollout"
@@ -41,6 +42,18 @@ type Machines struct {
 	// beforeCreation has the leftovers from before the client's first topic creation. Reading them for each of a stack's topics
 	// would take too long, and the client leaves none when it deletes a topic.
 	beforeCreation []leftover.Setting
+	// hasLog is true if a machine had a metadata log at that time.
+	hasLog bool
+}
+
+// readOnce returns the machines with beforeCreation and hasLog set.
+func (a *Admin) readOnce(ctx context.Context) *Machines {
+	m := &a.machines
+	m.once.Do(func() {
+		found, end, _ := a.FindLeftovers(ctx, m.Sources()) // fails only if ctx is done
+		m.beforeCreation, m.hasLog = found, end > 0
+	})
+	return m
 }
 
 // Machines returns the client's machines. Its creator must set All before the first request.
@@ -75,7 +88,7 @@ func (m *Machines) Sources() (all []leftover.Machine) {
 
 // FindLeftovers is [leftover.Find] for the settings that this Kafka version knows. It finds none in ZooKeeper mode.
 func (a *Admin) FindLeftovers(ctx context.Context, machines []leftover.Machine) (found []leftover.Setting, end int64, err error) {
-	if !a.version.UsesKRaft() {
+	if !a.version.Runs(kafka.KRaft) { // a topic resource's client does not know the mode
 		return nil, 0, nil
 	}
 	found, end, err = leftover.Find(ctx, machines)
@@ -86,14 +99,14 @@ func (a *Admin) FindLeftovers(ctx context.Context, machines []leftover.Machine) 
 // Leftover is a leftover setting of an existing topic, as the running brokers report it.
 type Leftover struct {
 	leftover.Setting
-	// Brokers lists the brokers that apply it, and Overrides holds all the topic's settings on one of them.
-	Brokers   []int32
+	// Brokers lists the brokers that apply it, and Without the other brokers that have responded.
+	Brokers, Without []int32
+	// Overrides holds all the topic's settings on a broker that applies it, or would after a restart.
 	Overrides map[string]string
 	// Inherited is the topic's intended value, which comes from the brokers' settings.
 	Inherited string
 
-	// lacking counts the brokers without the setting. replaced is true if a broker has another value for it.
-	lacking  int
+	// replaced is true if a broker has another value for the key.
 	replaced bool
 }
 
@@ -101,7 +114,7 @@ type Leftover struct {
 // belongs to the current topic. It fails if no broker describes one of the topics.
 func (a *Admin) InspectLeftovers(ctx context.Context, brokers map[int32]string, found []leftover.Setting) ([]Leftover, error) {
 	all, err := a.inspectLeftovers(ctx, brokers, slices.DeleteFunc(slices.Clone(found), func(s leftover.Setting) bool { return s.Deleted }))
-	return slices.DeleteFunc(all, func(l Leftover) bool { return l.replaced || !l.Proven && l.lacking == 0 }), err
+	return slices.DeleteFunc(all, func(l Leftover) bool { return l.replaced || !l.Proven && len(l.Without) == 0 }), err
 }
 
 func (a *Admin) inspectLeftovers(ctx context.Context, brokers map[int32]string, found []leftover.Setting) (all []Leftover, _ error) {
@@ -119,8 +132,9 @@ func (a *Admin) inspectLeftovers(ctx context.Context, brokers map[int32]string, 
 			result := described[s.Topic][id]
 			if value, has := result.Overrides()[s.Key]; has {
 				l.Brokers, l.Overrides, l.replaced = append(l.Brokers, id), result.Overrides(), l.replaced || value != s.Value
-			} else {
-				l.lacking++
+			} else if l.Without = append(l.Without, id); l.Overrides == nil {
+				l.Overrides = result.Overrides()
+				l.Overrides[s.Key] = s.Value
 			}
 			if value := cmp.Or(inherited(result, s.Key), a.builtInDefault(s)); i == 0 || retainsMore(value, l.Inherited) {
 				l.Inherited = value

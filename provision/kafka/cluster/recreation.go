@@ -21,9 +21,7 @@ const LeftoverManual = "docs/troubleshooting.md#a-recreated-topic-has-old-settin
 // createClean calls create, and then clears the settings that a deleted topic has left under the name. The new topic is still
 // empty, so no record can expire.
 func (a *Admin) createClean(ctx context.Context, topic string, config map[string]string, create func() error) error {
-	m := &a.machines
-	m.once.Do(func() { m.beforeCreation, _, _ = a.FindLeftovers(ctx, m.Sources()) }) // fails only if ctx is done
-	found := slices.DeleteFunc(slices.Clone(m.beforeCreation), func(s leftover.Setting) bool { return s.Topic != topic })
+	found := slices.DeleteFunc(slices.Clone(a.readOnce(ctx).beforeCreation), func(s leftover.Setting) bool { return s.Topic != topic })
 	if err := create(); err != nil || len(found) == 0 {
 		return err
 	}
@@ -47,7 +45,7 @@ func (a *Admin) clearCreated(ctx context.Context, topic string, config map[strin
 	for _, l := range all {
 		if value, wanted := config[l.Key]; !wanted {
 			unwanted = append(unwanted, l)
-		} else if l.lacking > 0 { // a controller that has the leftover writes no record for the same value
+		} else if len(l.Without) > 0 { // a controller that has the leftover writes no record for the same value
 			unwritten[l.Key] = value
 		}
 	}
@@ -89,7 +87,7 @@ const illegalTopic = "weir deletion check"
 // removableSettings returns the settings to unset before a deletion, or none if it is known to fail. Kafka needs the settings of
 // tiered storage to delete the remote segments.
 func (a *Admin) removableSettings(ctx context.Context, topic string) map[string]string {
-	if !a.version.UsesKRaft() {
+	if !a.version.UsesKRaft() && !a.readOnce(ctx).hasLog {
 		return nil
 	}
 	config, _ := query(ctx, a, "describing topic "+topic, func(client sarama.Client, admin sarama.ClusterAdmin) (map[string]string, error) {

@@ -46,20 +46,24 @@ func (l Leftovers) Clear(ctx context.Context) error {
 	if err != nil || len(found) == 0 {
 		return err
 	}
-	return l.clearWithRetries(ctx)
+	kept, err := l.clearWithRetries(ctx)
+	l.warnKept(kept)
+	return err
 }
 
-// BeforeStart must be called before the nodes on the required machines start. If the cluster is unavailable, it holds their
+// BeforeStart must be called before the nodes on the required machines start. If the cluster or a topic is unavailable, it holds their
 // brokers instead of clearing the leftovers, and the caller must call [Leftovers.AfterStart] while it waits for them.
 func (l Leftovers) BeforeStart(ctx context.Context) error {
 	found, _, err := l.Admin.FindLeftovers(ctx, l.Machines)
 	if err != nil || len(found) == 0 {
 		return err
 	}
-	if err = l.clearWithRetries(ctx); err == nil || !l.mustStart(ctx, err) {
+	kept, err := l.clearWithRetries(ctx)
+	if err == nil && !anyPending(kept) || err != nil && !l.mustStart(ctx, err) {
+		l.warnKept(kept)
 		return err
 	}
-	l.Warn(fmt.Sprintf("the settings of deleted topics cannot be cleared until the cluster is available, so retention and compaction are postponed by %.0f minutes; "+
+	l.Warn(fmt.Sprintf("the settings of deleted topics cannot be cleared until the brokers have started, so retention and compaction are postponed by %.0f minutes; "+
 		"if this command does not succeed, run `ops repair` within that time", leftover.HoldTime.Minutes()))
 	return parallel.Each(l.Machines, func(m leftover.Machine) error {
 		if !m.Required {
@@ -103,8 +107,7 @@ func (l Leftovers) AfterStart(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// The records of an offline partition cannot be counted yet.
-	again := slices.ContainsFunc(kept, func(k keptSetting) bool { return slices.ContainsFunc(v.Of(k.topic), cluster.Partition.Offline) })
+	again := anyPending(kept)
 	if !again {
 		l.warnKept(kept)
 	}
@@ -115,7 +118,7 @@ func (l Leftovers) AfterStart(ctx context.Context) error {
 	})
 }
 
-func (l Leftovers) clearWithRetries(ctx context.Context) error {
+func (l Leftovers) clearWithRetries(ctx context.Context) (kept []keptSetting, _ error) {
 	err := rollout.Wait(ctx, timeout.Scaled(ctx, clearTimeout), func(ctx context.Context) error {
 		var v cluster.View
 		if err := rollout.Wait(ctx, timeout.Scaled(ctx, admins.DescribeTimeout), func(ctx context.Context) (err error) {
@@ -124,20 +127,26 @@ func (l Leftovers) clearWithRetries(ctx context.Context) error {
 		}, nil); err != nil {
 			return backoff.Permanent(unavailableError{err})
 		}
-		kept, err := l.clear(ctx, v)
-		if err == nil {
-			l.warnKept(kept)
-		}
+		var err error
+		kept, err = l.clear(ctx, v)
 		return err
 	}, nil)
 	if err != nil {
-		return hint.Wrap(fmt.Errorf("cannot clear the settings that deleted topics have left: %w", err), "see %s", cluster.LeftoverManual)
+		return nil, hint.Wrap(fmt.Errorf("cannot clear the settings that deleted topics have left: %w", err), "see %s", cluster.LeftoverManual)
 	}
-	return nil
+	return kept, nil
 }
 
 // keptSetting describes a leftover that cannot be cleared now.
-type keptSetting struct{ topic, reason string }
+type keptSetting struct {
+	reason string
+	// pending is true if the decision has to wait for a broker that is down.
+	pending bool
+}
+
+func anyPending(kept []keptSetting) bool {
+	return slices.ContainsFunc(kept, func(k keptSetting) bool { return k.pending })
+}
 
 func (l Leftovers) warnKept(kept []keptSetting) {
 	for _, k := range kept {
@@ -179,12 +188,12 @@ func (l Leftovers) clearTopic(ctx context.Context, v cluster.View, topic string,
 	var safe []cluster.Leftover
 	var applied []string
 	for _, one := range all {
-		risk, err := l.risk(ctx, v, one, safe)
+		k, err := l.keepIfNeeded(ctx, v.Of(topic), one, safe)
 		if err != nil {
 			return nil, err
 		}
-		if risk != "" {
-			kept = append(kept, keptSetting{topic, fmt.Sprintf("topic %s keeps %s=%s from a deleted topic, because its removal %s", topic, one.Key, one.Value, risk)})
+		if k != nil {
+			kept = append(kept, *k)
 		} else if safe = append(safe, one); len(one.Brokers) > 0 {
 			applied = append(applied, one.Key+"="+one.Value)
 		}
@@ -198,22 +207,47 @@ func (l Leftovers) clearTopic(ctx context.Context, v cluster.View, topic string,
 	return kept, nil
 }
 
-// risk describes the harm of removing one leftover in addition to others, or returns "".
-func (l Leftovers) risk(ctx context.Context, v cluster.View, one cluster.Leftover, others []cluster.Leftover) (string, error) {
-	if one.Key == kafka.MinISRKey && slices.ContainsFunc(v.Of(one.Topic), func(p cluster.Partition) bool { return len(p.ELR)+len(p.LastKnownELR) > 0 }) {
-		return "would discard the eligible leader replicas; run `ops repair` once all replicas are in sync", nil
+// keepIfNeeded returns nil if it is safe to remove one leftover in addition to others. If records depend on the leftover, it
+// becomes the topic's own setting, so that all brokers agree and the user can remove it with the usual consent.
+func (l Leftovers) keepIfNeeded(ctx context.Context, partitions []cluster.Partition, one cluster.Leftover, others []cluster.Leftover) (*keptSetting, error) {
+	keeps := fmt.Sprintf("topic %s keeps %s=%s from a deleted topic", one.Topic, one.Key, one.Value)
+	if one.Key == kafka.MinISRKey && slices.ContainsFunc(partitions, func(p cluster.Partition) bool { return len(p.ELR)+len(p.LastKnownELR) > 0 }) {
+		return &keptSetting{keeps + ", because a change would discard its eligible leader replicas; run `ops repair` once all replicas are in sync", true}, nil
 	}
-	if len(one.Brokers) == 0 {
-		return "", nil
+	// A leader that is down may have applied the leftover before it stopped.
+	leaderless := slices.ContainsFunc(partitions, func(p cluster.Partition) bool {
+		return !slices.Contains(slices.Concat(one.Brokers, one.Without), p.Leader)
+	})
+	if len(one.Brokers) == 0 && !leaderless {
+		return nil, nil
 	}
-	config := maps.Clone(one.Overrides)
+	without := maps.Clone(one.Overrides)
 	for _, removed := range append(slices.Clip(others), one) {
-		delete(config, removed.Key)
+		delete(without, removed.Key)
 	}
-	expiries, err := expiry.OfTopic(ctx, l.Admin, kafka.Topic{Name: one.Topic, Config: one.Overrides}, config, false)
+	with := maps.Clone(without)
+	with[one.Key] = one.Value
+	loss, err := l.loss(ctx, one.Topic, with, without)
+	switch {
+	case err != nil || loss == "":
+		return nil, err
+	case leaderless:
+		return &keptSetting{keeps + " until all its partitions have leaders; then run `ops repair`", true}, nil
+	}
+	keeps += ", because its removal " + loss
+	if harm, err := l.loss(ctx, one.Topic, without, with); err != nil || harm != "" {
+		return &keptSetting{reason: fmt.Sprintf("%s; choose a value with `ops config set topic %s %s=VALUE`", keeps, one.Topic, one.Key)}, err
+	}
+	return &keptSetting{reason: fmt.Sprintf("%s; all brokers now apply it, and `ops config set topic %s --unset %s` removes it", keeps, one.Topic, one.Key)},
+		l.Admin.Change(ctx, one.Topic, kafka.TopicChange{Set: map[string]string{one.Key: one.Value}})
+}
+
+// loss describes the records that a change of a topic's settings may expire now, or returns "".
+func (l Leftovers) loss(ctx context.Context, topic string, from, to map[string]string) (string, error) {
+	expiries, err := expiry.OfTopic(ctx, l.Admin, kafka.Topic{Name: topic, Config: from}, to, false)
 	for _, e := range expiries {
 		if e.Records > 0 || e.Unknown != "" {
-			return fmt.Sprintf("%s; choose a value with `ops config set topic %s %s=VALUE`", e, one.Topic, one.Key), nil
+			return e.String(), nil
 		}
 	}
 	return "", err
