@@ -100,6 +100,7 @@ func TestRecreatedTopics_Soak(t *testing.T) {
 		wantAll(t, c.run(t, 0, "repair --yes --no-verify"), "removed retention.ms=3600000 from topic regained", "topic old-records keeps retention.ms=-1")
 		c.wantSettings(t, "regained", "", "", "")
 		c.wantSettings(t, "old-records", slices.Repeat([]string{"min.insync.replicas=1 retention.ms=-1"}, 3)...)
+		c.run(t, 0, "topic elect filler declared --yes") // the restart may have moved their leaders
 		c.run(t, 0, "verify --only topics")
 	})
 	t.Run("broker_down", func(t *testing.T) {
