@@ -148,7 +148,7 @@ func (c *fullDisks) cutKeepsTransactionsAndGroups(t *testing.T) {
 	c.onAll(t, "systemctl kill --signal=KILL "+kafkaUnit+" || true; "+stopBroker+"sync; fallocate -l $(($(df -B1 --output=avail /data | tail -n 1) - 65536)) /data/filler")
 	out := c.run(t, 0, "disk free --topic logs --keep 10MiB --yes-delete-data")
 	wantAll(t, out, "cannot be read until the brokers run", "k-3: delete 1 stray directory", "group slow is behind the start of 3 partitions")
-	wantNone(t, out, "group ahead", "cannot check all")
+	wantNone(t, out, "ahead", "cannot check all")
 	c.onAll(t, "rm /data/filler")
 	c.wantNoAbortedRecords(t)
 	const consume = `-X auto.offset.reset=latest -e -f %k\n logs`
