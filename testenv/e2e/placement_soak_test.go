@@ -237,9 +237,13 @@ func (c reassignCluster) rebuildSurvivesVerify(t *testing.T) {
 	repair.until(t, "broker 3 copies with a throttle", func() bool {
 		return listed() && len(must(first.GetMetadata(sarama.NewMetadataRequest(sarama.V2_4_0_0, nil)))(t).Brokers) == 4
 	})
+	// Without its throttle, the copy would finish before weir's next check.
+	block := " OUTPUT -d " + placementNet + ".11 -p tcp --dport 9092 -j DROP"
+	on(t, testenv.Machine{Stack: c.stack, Name: "k-3"}, "iptables -w -I"+block)
 	on(t, testenv.Machine{Stack: c.stack, Name: "k-1"}, `echo '{"version":1,"partitions":[{"topic":"rebuilt","partition":0,"replicas":[1,2,3]}]}' >/tmp/moves.json`)
 	wantAll(t, c.kafkaTool(t, "kafka-reassign-partitions.sh", "--verify --reassignment-json-file /tmp/moves.json"), "Clearing topic-level throttles")
 	eventuallyWithin(t, time.Minute, "the list is restored", listed)
+	on(t, testenv.Machine{Stack: c.stack, Name: "k-3"}, "iptables -w -D"+block)
 	c.run(t, 0, "config set broker all "+broker.FollowerRate+"=50000000 --yes")
 	repair.wait(t, 0)
 	admin := c.admin(t)
