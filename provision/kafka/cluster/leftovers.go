@@ -110,8 +110,11 @@ type Leftover struct {
 	replaced bool
 }
 
+// ErrIncomplete accompanies a result from which the responses of some brokers are missing.
+var ErrIncomplete = errors.New("not all brokers have described the topics")
+
 // InspectLeftovers queries the brokers at the given addresses. It omits the settings of deleted topics, and any setting that
-// belongs to the current topic. It fails if no broker describes one of the topics.
+// belongs to the current topic. It fails if no broker describes one of the topics, and returns [ErrIncomplete] if only some do.
 func (a *Admin) InspectLeftovers(ctx context.Context, brokers map[int32]string, found []leftover.Setting) ([]Leftover, error) {
 	all, err := a.inspectLeftovers(ctx, brokers, slices.DeleteFunc(slices.Clone(found), func(s leftover.Setting) bool { return s.Deleted }))
 	return slices.DeleteFunc(all, func(l Leftover) bool { return l.replaced || !l.Proven && len(l.Without) == 0 }), err
@@ -141,6 +144,9 @@ func (a *Admin) inspectLeftovers(ctx context.Context, brokers map[int32]string, 
 			}
 		}
 		all = append(all, l)
+	}
+	if err != nil {
+		return all, fmt.Errorf("%w: %w", ErrIncomplete, err)
 	}
 	return all, nil
 }
@@ -221,6 +227,12 @@ func (a *Admin) ClearLeftovers(ctx context.Context, topic string, all []Leftover
 		values[l.Key] = l.Inherited
 	}
 	return a.alterTwice(ctx, topic, broker.Change{Set: values}, broker.Change{Unset: slices.Sorted(maps.Keys(values))})
+}
+
+// KeepLeftover makes a leftover the topic's own setting on all nodes. A controller that has the leftover writes no record for the
+// same string, so the value is first set with a trailing space, which Kafka ignores.
+func (a *Admin) KeepLeftover(ctx context.Context, l Leftover) error {
+	return a.alterTwice(ctx, l.Topic, broker.Change{Set: map[string]string{l.Key: l.Value + " "}}, broker.Change{Set: map[string]string{l.Key: l.Value}})
 }
 
 // alterTwice applies two changes. Unless Kafka refuses the first, it applies the second even if the caller is interrupted.

@@ -126,3 +126,20 @@ func TestInspectLeftovers_ChoosesTheLongestRetention(t *testing.T) {
 		t.Errorf("got %+v, %v; want -1 as the inherited value", all, err)
 	}
 }
+
+func TestInspectLeftovers_ReportsABrokerThatDoesNotRespond(t *testing.T) {
+	admin, b := mockTopicAdmin(t, kafka.KRaft, describedTopic(&sarama.ConfigEntry{Name: "retention.ms", Value: "-1", Source: sarama.SourceStaticBroker}), nil)
+	found := []leftover.Setting{{Topic: "t", Key: "retention.ms", Value: "1000", Proven: true}}
+	all, err := admin.InspectLeftovers(t.Context(), map[int32]string{1: b.Addr(), 2: "127.0.0.1:0"}, found)
+	if len(all) != 1 || !errors.Is(err, ErrIncomplete) {
+		t.Errorf("got %+v, %v; want one leftover and ErrIncomplete", all, err)
+	}
+}
+
+func TestKeepLeftover_WritesARecordEvenIfTheControllerHasTheValue(t *testing.T) {
+	admin, b := mockTopicAdmin(t, kafka.KRaft, nil, nil)
+	err := admin.KeepLeftover(t.Context(), Leftover{Setting: leftover.Setting{Topic: "t", Key: "retention.ms", Value: "-1"}})
+	if got, want := topicChanges(b), []string{"retention.ms=-1 ", "retention.ms=-1"}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %q, %v; want %q", got, err, want)
+	}
+}

@@ -26,6 +26,9 @@ const (
 	sizeLimitKey = "max.message.bytes"
 )
 
+// ErrPlaceholdersMayRemain means that a request failed after it may have created placeholders, or that their deletion failed.
+var ErrPlaceholdersMayRemain = errors.New("placeholder topics may remain")
+
 // ClearDeleted removes the leftovers of deleted topics from all nodes. Kafka changes settings only for existing topics, so it
 // creates each topic as a placeholder, unsets the keys and deletes it again. refused has an error for each placeholder that the
 // controller does not allow. If a client has just created one of the topics, the error is sarama.ErrTopicAlreadyExists.
@@ -78,7 +81,7 @@ func (p placeholders) create(ctx context.Context, topics []string) (refused []er
 	}
 	response, err := callController[*kmsg.CreateTopicsResponse](ctx, p.Admin, "creating placeholder topics", request)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%w (%v): %w", ErrPlaceholdersMayRemain, topics, err)
 	}
 	var errs []error
 	for _, t := range response.Topics {
@@ -86,7 +89,9 @@ func (p placeholders) create(ctx context.Context, topics []string) (refused []er
 		switch described := fmt.Errorf("creating a placeholder for deleted topic %s: %w", t.Topic, err); sarama.KError(t.ErrorCode) {
 		case sarama.ErrNoError:
 			p.ids[t.Topic] = t.TopicID
-		case sarama.ErrTopicAlreadyExists, sarama.ErrNotController, sarama.ErrRequestTimedOut:
+		case sarama.ErrRequestTimedOut:
+			errs = append(errs, fmt.Errorf("%w: %w", ErrPlaceholdersMayRemain, described))
+		case sarama.ErrTopicAlreadyExists, sarama.ErrNotController:
 			errs = append(errs, described)
 		default:
 			refused = append(refused, described)
@@ -113,7 +118,7 @@ func (p placeholders) remove(ctx context.Context) (refused []error, _ error) {
 		}
 	}
 	if err := complete(ctx, func(ctx context.Context) error { return p.delete(ctx, request) }); err != nil {
-		return refused, fmt.Errorf("the placeholder topics %v may remain: %w", slices.Sorted(maps.Keys(p.ids)), err)
+		return refused, fmt.Errorf("%w (%v): %w", ErrPlaceholdersMayRemain, slices.Sorted(maps.Keys(p.ids)), err)
 	}
 	p.await(ctx, false)
 	return refused, unsetErr

@@ -37,7 +37,7 @@ func (a *Admin) clearCreated(ctx context.Context, topic string, config map[strin
 		return err
 	}
 	all, err := a.inspectLeftovers(ctx, v.Brokers, found)
-	if err != nil {
+	if err != nil && !errors.Is(err, ErrIncomplete) {
 		return err
 	}
 	var unwanted []Leftover
@@ -45,7 +45,7 @@ func (a *Admin) clearCreated(ctx context.Context, topic string, config map[strin
 	for _, l := range all {
 		if value, wanted := config[l.Key]; !wanted {
 			unwanted = append(unwanted, l)
-		} else if len(l.Without) > 0 { // a controller that has the leftover writes no record for the same value
+		} else { // a controller that has the leftover writes no record for the same value
 			unwritten[l.Key] = value
 		}
 	}

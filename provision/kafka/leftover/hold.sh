@@ -1,11 +1,11 @@
-# Writes a drop-in that raises the broker's settings "$@" to $millis, or removes it if that is 0.
+# Writes a drop-in that raises the broker's settings "$@" to $millis, or removes all such drop-ins if that is 0.
+# Each has a new name, because an update that has planned to remove an earlier one does so just before the start.
 set -eu
 export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
 if [ ! -f "${unit_file:?}" ] || [ ! -f "${config:?}" ]; then exit 0; fi
 
-file=${drop_ins:?}/weir-hold.conf
 if [ "${millis:?}" = 0 ]; then
-  rm -f -- "$file"
+  rm -f -- "${drop_ins:?}"/weir-hold-*.conf
 else
   start=$(grep '^ExecStart=' "$unit_file")
   for key do
@@ -13,7 +13,8 @@ else
       start="$start --override $key=$millis"
     fi
   done
-  mkdir -p -- "$drop_ins"
+  mkdir -p -- "${drop_ins:?}"
+  file=$drop_ins/weir-hold-$(date +%s%N).conf
   printf '[Service]\nExecStart=\n%s\n' "$start" >"$file"
 fi
 systemctl daemon-reload

@@ -55,10 +55,13 @@ func (l Leftovers) Clear(ctx context.Context) error {
 // brokers instead of clearing the leftovers, and the caller must call [Leftovers.AfterStart] while it waits for them.
 func (l Leftovers) BeforeStart(ctx context.Context) error {
 	found, _, err := l.Admin.FindLeftovers(ctx, l.Machines)
-	if err != nil || len(found) == 0 {
-		return err
+	if err == nil && len(found) == 0 {
+		return nil
 	}
-	kept, err := l.clearWithRetries(ctx)
+	var kept []keptSetting
+	if err == nil { // an unreadable log must not keep a stopped broker down either
+		kept, err = l.clearWithRetries(ctx)
+	}
 	if err == nil && !anyPending(kept) || err != nil && !l.mustStart(ctx, err) {
 		l.warnKept(kept)
 		return err
@@ -164,7 +167,7 @@ func (l Leftovers) clear(ctx context.Context, v cluster.View) (kept []keptSettin
 		return nil, errors.New("no machine that could be read has the current metadata log")
 	}
 	all, err := l.Admin.InspectLeftovers(ctx, v.Brokers, found)
-	if err != nil {
+	if err != nil && !errors.Is(err, cluster.ErrIncomplete) {
 		return nil, err
 	}
 	byTopic := map[string][]cluster.Leftover{}
@@ -178,6 +181,9 @@ func (l Leftovers) clear(ctx context.Context, v cluster.View) (kept []keptSettin
 		}
 	}
 	refused, err := l.Admin.ClearDeleted(ctx, v, found)
+	if errors.Is(err, cluster.ErrPlaceholdersMayRemain) { // a retry takes them for a client's topics, and succeeds
+		l.Warn(remote.Plain(fmt.Sprintf("%v; if `ops topic list` shows them and they are empty, delete them (%s)", err, cluster.LeftoverManual)))
+	}
 	for _, reason := range refused {
 		kept = append(kept, keptSetting{reason: fmt.Sprintf("a deleted topic's settings remain: %v; run `ops repair` after the topic is created again", reason)})
 	}
@@ -239,7 +245,7 @@ func (l Leftovers) keepIfNeeded(ctx context.Context, partitions []cluster.Partit
 		return &keptSetting{reason: fmt.Sprintf("%s; choose a value with `ops config set topic %s %s=VALUE`", keeps, one.Topic, one.Key)}, err
 	}
 	return &keptSetting{reason: fmt.Sprintf("%s; all brokers now apply it, and `ops config set topic %s --unset %s` removes it", keeps, one.Topic, one.Key)},
-		l.Admin.Change(ctx, one.Topic, kafka.TopicChange{Set: map[string]string{one.Key: one.Value}})
+		l.Admin.KeepLeftover(ctx, one)
 }
 
 // loss describes the records that a change of a topic's settings may expire now, or returns "".
