@@ -14,7 +14,7 @@ var (
 	internalTopics = []string{"__consumer_offsets", "__consumer_offsets", "__transaction_state", "weir-verify"}
 )
 
-// The settings that the actions draw. See facts.exposure for those that delete records.
+// The settings that the actions draw. facts.exposure interprets the ones that delete records.
 var (
 	topicSettings = []string{
 		"retention.ms=3600000", "retention.ms=2592000000", "retention.ms=-1", "retention.bytes=1",

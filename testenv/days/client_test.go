@@ -216,7 +216,7 @@ func (c client) ranges(ctx context.Context, partitions []partition) (map[partiti
 	return all, nil
 }
 
-// read returns all records of the partitions. It fails if retention deletes some meanwhile.
+// read returns all records of the partitions. It fails if retention deletes some concurrently.
 func (c client) read(ctx context.Context, ranges map[partition]logRange) (records, error) {
 	read, unread := records{}, map[partition]int64{}
 	from := map[string]map[int32]kgo.Offset{}

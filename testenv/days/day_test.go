@@ -209,7 +209,7 @@ func (d *day) checkAnnouncements(s step, r result, before facts) {
 	}
 }
 
-// checkPlacement checks that weir puts no replica on a drained broker in maintenance, unless it is told to.
+// checkPlacement checks that weir puts no replica on a drained broker in maintenance, unless --to names it.
 func (d *day) checkPlacement(s step, r result, before map[partition][]int32) {
 	for id, drained := range d.maintenance {
 		for p, replicas := range d.observed.replicas {

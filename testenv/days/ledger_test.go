@@ -76,7 +76,7 @@ func (f facts) set(value string, parts ...any) {
 	}
 }
 
-// differences lists the facts that have the value of none of the allowed outcomes. Extra offsets of a group are no loss.
+// differences lists the facts that have the value of none of the allowed outcomes. It ignores extra offsets of a group.
 func (f facts) differences(allowed ...facts) (all []string) {
 	keys := maps.Clone(f)
 	for _, a := range allowed {
@@ -91,7 +91,7 @@ func (f facts) differences(allowed ...facts) (all []string) {
 	return all
 }
 
-// recordAge is the age of every record's timestamp. It is within Kafka's default retention, and a short one takes effect at once.
+// recordAge is the age of every record's timestamp. It is within Kafka's default retention, and a short one takes effect immediately.
 const recordAge = 48 * time.Hour
 
 // exposure states which records of a topic Kafka may delete.
