@@ -71,7 +71,7 @@ func (d declaration) format(fileValue, topics string) string {
 	mode, version, extra := "kraft", "4.4.0", "broker.heartbeat.interval.ms: 500, "
 	if d.zookeeper {
 		mode, version, extra = "zookeeper", "3.9.2", ""
-		fmt.Fprintf(&text, "    zookeeper: {machines: [k-1, k-2, k-3], heap: 256m, jvmOptions: %q}\n", quickJVM)
+		fmt.Fprintf(&text, "    zookeeper: {members: {k-1: 1, k-2: 2, k-3: 3}, heap: 256m, jvmOptions: %q}\n", quickJVM)
 	}
 	fmt.Fprintf(&text, "    kafka:\n      mode: %s\n      version: %s\n"+kafkaLines+"    topics: [%s]\n", mode, version, version, extra, fileSetting, fileValue, topics)
 	return text.String()
