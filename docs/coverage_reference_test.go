@@ -1,0 +1,212 @@
+package docs
+
+import (
+	"cmp"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"weir/testenv/golden"
+)
+
+// coverage names the main tests of each feature, separated by commas. A name is a test function, or a scenario of
+// testenv/e2e/suites_test.go. After a slash, it can name a step or a case, which must be a string in the same file.
+var coverage = []struct{ feature, tests string }{
+	{"Debian 13", "TestDebian13_SecuredCluster_Soak"},
+	{"A virtual machine, with a power cut, a reboot and a missing disk", "TestVM_Soak"},
+	{"The `.deb` package, the getting started guide, and the `ops` commands of the GitHub pipelines", "Package_WorksWithoutCheckout, GettingStarted_RoundTrip"},
+	{"Kafka 0.8.2.1", "Article_ClusterMatchesToTheLetter"},
+	{"Kafka 3.9 with ZooKeeper, and `pulumi up`", smoke + "/pulumi up with ZooKeeper, PulumiCLI_StackLifecycle"},
+	{"Kafka 4.4 in combined mode", smoke + "/secured KRaft, KRaft_Lifecycle"},
+	{"Kafka 4.0 to 4.3, upgrades and downgrades", "TestInterruptions/upgrade, Upgrade_ResumesAfterKill, TestVersions_UpgradeUnderLoad_Soak, TestVersions_SecuredNode_Soak"},
+	{"Migration from ZooKeeper to KRaft", "TestInterruptions/migration, TestMigration_RollsBackAndResumesFromAnyPhase_Soak"},
+	{"Adoption", "TestInterruptions/adoption, Adopt_PreservesDataAndIDs, TestAdopt_DedicatedControllers_Soak, TestAdopt_MutualTLS_Soak"},
+	{"Dedicated controllers and role changes", "TestInterruptions/to-dedicated, Roles_MoveToDedicatedControllersResumesAfterKill, TestRoles_GrowSwitchAndShrink_Soak"},
+	{"Quorum recovery", "TestInterruptions/recovery, QuorumRecovery_ResumesAfterKill, TestSoakQuorumRecovery_Combined"},
+	{"Rolling restarts and receipts", smoke + "/rolling restart, TestInterruptions/roll, TestRollingRestart_StopsWhenCanaryRecordsAreLost_Soak"},
+	{"Restarts during a network partition or with a frozen broker", "TestFaults, TestReplay_NetworkFaults_Soak"},
+	{"Restarts in batches", "TestBatches_SixtyBrokersInThreeRacks, TestBatches_Soak"},
+	{"Hooks and pacing, with `ops`", "TestPacing_ResumesFailedHooksElsewhere, TestPacing_Soak"},
+	{"Reboots", "RollingReboot_RebootsOnlyMachinesThatRequireIt, TestUp_RestoresClusterAfterHostReboot_Soak"},
+	{"Resuming an interrupted run", "TestInterruptions, Upgrade_ResumesAfterKill, CARotation_ResumesAfterKill, TestUp_ResumesAfterEveryStep_Soak, TestUp_RecoversFromRandomKills_Soak"},
+	{"Changes while a machine is down", "TestOutages, TestUp_AppliesChangesWhileMachineIsDown_Soak"},
+	{"Random sequences of commands, compared with the acknowledged records", "TestRandom, TestDays_KRaft_Soak, TestDays_ZooKeeper_Soak"},
+	{"The preview matches the update", "TestRandom, Preview_MatchesUp"},
+	{"The counts of expiring records, and harmful settings", "TestExpiry_Soak, TestHarmfulSettings_Soak"},
+	{"Drift and `ops repair`", smoke + "/alert and repair, Drift_ReportedAndRepairedWithMinimalRestarts, TestRepair_Soak"},
+	{"Faults in `ops status`, `doctor` and `verify`", "Verify_ReportsFaults, TestHealth_CommandsAgree_Soak"},
+	{"Recovering a lost stack file or state", "Recover_RebuildsStackFileWithoutRestart, TestSecuredCluster_SurvivesStateLoss_Soak"},
+	{"Preflight, SSH methods and offline installation", "Preflight_ReportsMachineAndCheck, SSH_MachineIsReachedByEveryMethod, Install_OfflineWithNetworkRefused"},
+	{"Adding, replacing and removing machines", "TestInterruptions/replacement, TestReplaceMachine_UnderLoad_Soak, TestUp_RebalancesWhenScaling_Soak"},
+	{"Rebalancing and reassignment", "TestInterruptions/rebalance, TestSoakReassignment, TestTraffic_BalancesSkewedLoad_Soak"},
+	{"Maintenance", "TestMaintenance_Scenarios, TestMaintenance_Soak"},
+	{"Racks and JBOD", "KRaft_Lifecycle/new log directory, TestUp_AppliesRacksAndRejectsRemovingUsedDisk_Soak"},
+	{"Replaced and unmounted disks, and throttled rebuilds", "TestUnmountedDisk, TestRebuild, TestDisks_Soak, TestRebuild_Soak"},
+	{"Full disks", "TestFullDisk, TestFullDisks_Soak"},
+	{"Power failures", "PowerFailure_NothingIsLostSilently, TestPowerFailure_NoSilentDataLossInAnyRestartOrder_Soak"},
+	{"TLS, SCRAM, mTLS, users and ACLs", smoke + "/secured KRaft, SecuredCluster_EnforcesAccessControl"},
+	{"Enabling and disabling TLS or authentication", "TestInterruptions/enable-security, SecuritySwitch_ResumesAfterKill, TestSecurity_DisabledThenTLSSwitchedUnderLoad_Soak"},
+	{"Certificate renewal and CA rotation", "TestInterruptions/reissue, SecuredCluster_EnforcesAccessControl/certificate renewal, CARotation_ResumesAfterKill"},
+	{"Your own CA or key stores", "TestSecuredCluster_SwitchesToExternalCA_Soak, TestCertificateFiles_ReloadedAfterRenewal_Soak"},
+	{"External listeners, and OAuth with a test identity provider", "SecuredCluster_EnforcesAccessControl/external listener and OAuth, TestExternalClients_ProduceAndConsumeThroughProxy_Soak"},
+	{"Topic and group commands", "Topic_CreateUpdateAndDelete, Scripts, TestRecreatedTopics_Soak"},
+	{"Team files and `ops export`", "TestExport_UpChangesNothing_Soak"},
+	{"Plugins, and tiered storage in a directory", "KRaft_Lifecycle/plugin, TestPlugins_Lifecycle_Soak, TestTieredStorage_Lifecycle_Soak"},
+	{"Monitoring", smoke + "/alert and repair, Monitoring_AlertsFireAndResolve, TestAlerts_FireOnClusterFaults_Soak"},
+	{"Kafka Connect with Debezium", "Connect_CopiesTableBetweenDatabases, TestConnect_Acceptance_Soak"},
+	{"Mirrors", smoke + "/Connect and mirror, Mirror_GroupCutsOver, TestMirror_Faults_Soak"},
+	{"Backup to a directory, and restore", smoke + "/backup and restore, TestBackup_Ledger_Soak"},
+	{"Backup drills", "Backup_RestoresDeletedTopicAndGroup"},
+	{"Backup to S3 (SeaweedFS), versioning and encryption", "TestBackup_Acceptance_Soak, TestBackup_VersionedBuckets_Soak, TestBackup_Encryption_Soak"},
+	{"HDFS and Spark", "Smoke_SparkCountsWithCheckpointsOnHDFS, HDFS_PreservesData, Spark_CountsEveryMessageOnce"},
+	{"The demo's calculator under faults", "Calculator_CountsExactlyOnceAcrossKills, TestCalculator_ExactlyOnceUnderRandomFaults_Soak"},
+	{"`ops test`", "OpsTest_RunsCommandWithTemporaryCluster"},
+	{"`Cluster` resources in Go and YAML", "Component_GoExampleSurvivesReplacedMachine, TestComponent_YAMLExample_Soak"},
+	{"State in S3, with a mock server", "TestSharedStateInS3_Soak"},
+}
+
+const smoke = "Smoke_MigratesAndOperatesSecuredCluster"
+
+const coverageIntroduction = `<!-- Generated from docs/coverage_reference_test.go; go test ./docs -run Reference -update rewrites it. -->
+
+# Test coverage
+
+This page lists the main tests of each feature and where they run. Unit tests are omitted; see also [what is untested](../platforms.md#test-coverage).
+
+A change must pass ~.ci/run~ before it is merged. The other tests run only on request, with ~make e2e SUITE=NAME~ or ~make soak SHARD=NAME~.
+Tests use real servers, by default in Debian 12 containers, unless they are marked as running in [the simulator](../design.md#the-simulator).
+~.ci/run~ samples the simulator's interruptions and random scenarios.
+
+| Feature | In ~.ci/run~ | On request |
+|---|---|---|
+`
+
+// TestCoverageReference_IsUpToDate derives where each test runs from .ci/run, the Makefile, the suites and the shards.
+func TestCoverageReference_IsUpToDate(t *testing.T) {
+	index := indexTests(t)
+	var page strings.Builder
+	page.WriteString(strings.ReplaceAll(coverageIntroduction, "~", "`"))
+	for _, row := range coverage {
+		var always, onRequest []string
+		for name := range strings.SplitSeq(row.tests, ", ") {
+			where, inCI := index.locate(t, name)
+			if entry := fmt.Sprintf("`%s` (%s)", name, where); inCI {
+				always = append(always, entry)
+			} else {
+				onRequest = append(onRequest, entry)
+			}
+		}
+		cell := func(tests []string) string { return cmp.Or(strings.Join(tests, "<br>"), "None") }
+		fmt.Fprintf(&page, "| %s | %s | %s |\n", row.feature, cell(always), cell(onRequest))
+	}
+	golden.File(t, "reference/coverage.md", page.String())
+}
+
+// A written claim about a suite or a shard would become false unnoticed when a test moves.
+func TestCoverage_OverviewsNameNoSuiteOrShard(t *testing.T) {
+	for _, page := range []string{"platforms.md", "../README.md"} {
+		prose := fence.ReplaceAllString(read(t, page), "")
+		for _, name := range submatches("((?:SUITE|SHARD)=[^`]+|(?:suite|shard)s?\\s`[^`]+`)", prose) {
+			t.Errorf("%s mentions %s; add the feature to coverage, and link to reference/coverage.md", page, name)
+		}
+	}
+}
+
+// testIndex describes the repository's tests. Its maps are keyed by the name of a test function or a scenario.
+type testIndex struct {
+	files        map[string][]string
+	suite, shard map[string]string
+	// ciTargets and ciSuites are the make targets and the suites that .ci/run runs.
+	ciTargets, ciSuites []string
+	// simulated lists the tests that `make simulate` runs instead of `make test`, without their prefix.
+	simulated []string
+}
+
+func indexTests(t *testing.T) testIndex {
+	t.Helper()
+	run, makefile := read(t, "../.ci/run"), read(t, "../Makefile")
+	index := testIndex{
+		files:     testFiles(t),
+		suite:     sections(read(t, "../testenv/e2e/suites_test.go"), `^func Test(\w+)\(`, `^\tt\.Run\("(\w+)"`),
+		shard:     sections(read(t, "../.ci/shards"), `^([a-z0-9-]+):`, `^ .* (Test\w+)$`),
+		ciTargets: submatches(`(?m)^timed make ([a-z0-9 ]+)`, run),
+		ciSuites:  submatches(`(?m)^timed make e2e SUITE=('[^']+'|\w+)`, run),
+		simulated: submatches(`(?m)^SIMULATED := ((?:.*\\\n)*.*)`, makefile),
+	}
+	for suite, target := range sections(makefile, `^([a-z0-9%-]+):`, `^\t@\$\(MAKE\) .*\bsuite-(\w+)`) {
+		if slices.Contains(index.ciTargets, target) {
+			index.ciSuites = append(index.ciSuites, suite)
+		}
+	}
+	return index
+}
+
+// sections maps the name in each line that matches entry to the name, in lower case, in the latest line that matches header.
+func sections(text, header, entry string) map[string]string {
+	owners, current := map[string]string{}, ""
+	for line := range strings.SplitSeq(text, "\n") {
+		for _, name := range submatches(header, line) {
+			current = strings.ToLower(name)
+		}
+		for _, name := range submatches(entry, line) {
+			owners[name] = current
+		}
+	}
+	return owners
+}
+
+// testFiles returns the files that define each test function and scenario.
+func testFiles(t *testing.T) map[string][]string {
+	t.Helper()
+	files := map[string][]string{}
+	for _, part := range []string{"infra", "provision", "jobs", "ops", "testenv"} {
+		err := filepath.WalkDir("../"+part, func(path string, _ fs.DirEntry, err error) error {
+			if err == nil && strings.HasSuffix(path, "_test.go") {
+				for _, function := range submatches(`(?m)^func ([Tt]est\w+)\(t \*testing\.T\)`, read(t, path)) {
+					name := strings.TrimPrefix(function, "test")
+					files[name] = append(files[name], path)
+				}
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	return files
+}
+
+// locate describes where a test runs, and reports whether .ci/run includes it.
+func (x testIndex) locate(t *testing.T, name string) (where string, inCI bool) {
+	t.Helper()
+	test, step, hasStep := strings.Cut(name, "/")
+	files := x.files[test]
+	if len(files) != 1 {
+		t.Errorf("%s is defined in %v, want one file", test, files)
+		return "", false
+	}
+	if hasStep && !strings.Contains(read(t, files[0]), `"`+step+`"`) {
+		t.Errorf("%s has no step or case %q", files[0], step)
+	}
+	suite := x.suite[test]
+	if strings.HasSuffix(test, "_WithJVM") {
+		suite = "jvm"
+	}
+	switch {
+	case x.shard[test] != "":
+		return "`SHARD=" + x.shard[test] + "`", false
+	case suite != "":
+		return "`SUITE=" + suite + "`", slices.Contains(x.ciSuites, suite)
+	case filepath.Base(filepath.Dir(files[0])) == "simulator":
+		target := "test"
+		if slices.Contains(x.simulated, strings.TrimPrefix(test, "Test")) {
+			target = "simulate"
+		}
+		return "simulator", slices.Contains(x.ciTargets, target)
+	}
+	t.Errorf("%s belongs to no suite or shard, and is not a test of the simulator", test)
+	return "", false
+}
