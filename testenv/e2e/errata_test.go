@@ -6,7 +6,7 @@ import (
 )
 
 // errata uses the article's software versions to demonstrate which of its instructions do not work as printed.
-// docs/demo.md lists them. TestArticle_SlowOperations_Soak covers the one that takes several elections.
+// docs/reference/article.md lists them. TestArticle_SlowOperations_Soak covers the one that takes several elections.
 func (f articleCluster) errata(t *testing.T) {
 	m := f.machines[0]
 	bin := tools
