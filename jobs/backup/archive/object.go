@@ -1,4 +1,4 @@
-// Package archive defines the format of a backup, which docs/backup-format.md specifies, and reads it. It distrusts
+// Package archive defines the format of a backup, which docs/reference/backup-format.md specifies, and reads it. It distrusts
 // everything that it reads.
 //
 // This package is not part of weir's public API.

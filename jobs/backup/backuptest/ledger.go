@@ -14,7 +14,7 @@ import (
 // Doubt is a reason why a backup cannot tell whether it has all records of a time. Only these justify the refusal of a restore.
 type Doubt string
 
-// The doubts, which docs/backups.md lists. In each of them, a history with a loss leaves the same objects as one without.
+// The doubts, which docs/reference/backup-format.md lists. In each of them, a history with a loss leaves the same objects as one without.
 const (
 	// Recreated means that the time is between the last fetch from a deleted topic and the first checkpoint with its successor.
 	Recreated Doubt = "recreated"

@@ -16,7 +16,7 @@ import (
 	"strings"
 )
 
-// The layout of an encrypted object, which docs/backup-format.md specifies. It has the magic and the checksum of an unencrypted
+// The layout of an encrypted object, which docs/reference/backup-format.md specifies. It has the magic and the checksum of an unencrypted
 // one, so that a release without encryption reports a newer format instead of damage.
 const (
 	encryptedMagic = "WEIRBAKE"
