@@ -54,6 +54,9 @@ func New(a *app.App) *cobra.Command {
 
 Each cluster is a stack, declared in the stack file Pulumi.<stack>.yaml.
 
+In an incident, run ops status first for a quick view, then ops doctor to find the cause. Afterwards,
+run ops verify to prove that the cluster is healthy.
+
 Exit codes:
 
   0   the command succeeded, or the cluster is healthy
