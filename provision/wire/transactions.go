@@ -45,6 +45,7 @@ func OpenTransactions() sarama.ListTransactionsRequest {
 // Transactions describes the transactional ids that a broker coordinates and that match filter (KIP-664, Kafka 3.0). Kafka
 // silently omits the ids and topics that the client may not describe.
 func Transactions(coordinator *sarama.Broker, filter sarama.ListTransactionsRequest) (found []sarama.TransactionState, _ error) {
+	filter.DurationFilter = -1 // none
 	list, err := coordinator.ListTransactions(&filter)
 	if err != nil {
 		return nil, err
