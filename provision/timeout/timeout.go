@@ -160,7 +160,8 @@ func Bounded[T any](ctx context.Context, f func() (T, error)) (T, error) {
 		return o.value, o.err
 	case <-ctx.Done():
 		go func() {
-			if late, ok := any((<-done).value).(io.Closer); ok {
+			o := <-done
+			if late, ok := any(o.value).(io.Closer); ok && o.err == nil { // a failure may return a nil pointer
 				_ = late.Close() // the caller has already returned
 			}
 		}()

@@ -7,6 +7,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -60,4 +61,23 @@ func TestWhy_ReplacesGenericTimeoutError(t *testing.T) {
 	if got := Cause(t.Context(), os.ErrDeadlineExceeded); got != os.ErrDeadlineExceeded {
 		t.Errorf("time that another limit took became %v", got)
 	}
+}
+
+type closer struct{ closed bool }
+
+func (c *closer) Close() error { c.closed = true; return nil }
+
+func TestBounded_ClosesOnlyASuccessfulLateResult(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
+		late, returned := &closer{}, make(chan struct{})
+		_, first := Bounded(ctx, func() (*closer, error) { <-returned; return late, nil })
+		_, second := Bounded(ctx, func() (*closer, error) { <-returned; return nil, errors.New("refused") }) // closing nil would panic
+		close(returned)
+		synctest.Wait()
+		if !late.closed || !errors.Is(first, context.Canceled) || !errors.Is(second, context.Canceled) {
+			t.Errorf("closed: %t, errors: %v and %v; want true, and context.Canceled twice", late.closed, first, second)
+		}
+	})
 }
