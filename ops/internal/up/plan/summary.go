@@ -50,10 +50,26 @@ func WriteSummary(to io.Writer, d Document, style table.Style) error {
 				w.line(2, w.style.Bad("not inspected: ")+table.Clean(m.Unreachable))
 			}
 		}
+		if names := removedSettings(r); len(names) > 0 {
+			w.line(2, table.Clean("removes the dynamic value of "+phrase.List(names)+" from the running brokers"))
+		}
 		w.sensitiveChanges(2, r)
 	}
 	_, err := io.WriteString(to, w.out.String())
 	return err
+}
+
+// removedSettings returns the dynamic broker settings that a resource's plan deletes. Someone may have set them manually.
+func removedSettings(r Resource) (names []string) {
+	for _, m := range r.Machines {
+		for _, s := range m.Steps {
+			if m.Machine != "" && s.Kind == "setting" && s.Action == machine.Remove {
+				names = append(names, s.Target)
+			}
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // summary writes the document's header: the number of changes and the services that they interrupt.
