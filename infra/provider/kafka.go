@@ -339,7 +339,7 @@ func (k *KafkaArgs) change(ctx context.Context, env *Env) policy.Change {
 func (e *Env) guardBrokers(ctx context.Context, k *KafkaArgs, previous []*KafkaArgs, departures departure.List) (lifecycle.Guarded, error) {
 	change := k.change(ctx, e)
 	change.Previous, change.Departures = kafkaDeclarations(previous), departures
-	change.Planned = &e.plannedRetention
+	change.Planned, change.KeepRetention = &e.plannedRetention, e.Repair != nil
 	change.TopicMinISR = maps.Clone(k.TopicMinInsyncReplicas)
 	maps.DeleteFunc(change.TopicMinISR, func(name string, _ int) bool { return e.Repair.keepsTopic(name) })
 	change.RequireConfirmation = slices.ContainsFunc(append([]*KafkaArgs{k}, previous...), func(a *KafkaArgs) bool { return value(a.RequireConfirmation) })

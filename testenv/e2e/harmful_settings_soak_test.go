@@ -26,7 +26,7 @@ const harmfulSettingsConfig = `config:
       jvmOptions: "` + quickJVM + `"
       plugins: [` + tieredPlugin + `]
       config: {` + tieredSettings + tieredClassPath + `rlmm.config.remote.log.metadata.topic.replication.factor: 1,
-        log.cleaner.dedupe.buffer.size: 4194304, log.cleaner.backoff.ms: 500, offsets.topic.num.partitions: 3, log.retention.check.interval.ms: 1000, log.initial.task.delay.ms: 1000}
+        log.retention.ms: 604800000, log.cleaner.dedupe.buffer.size: 4194304, log.cleaner.backoff.ms: 500, offsets.topic.num.partitions: 3, log.retention.check.interval.ms: 1000, log.initial.task.delay.ms: 1000}
     topics:
       - {name: frozen, config: {cleanup.policy: compact, segment.ms: 1000}}
       - {name: plain}
@@ -56,6 +56,7 @@ func TestHarmfulSettings_Soak(t *testing.T) {
 	t.Run("declared internal topic", c.declaredInternalTopic)
 	t.Run("default that reaches an internal topic", c.defaultReachesInternalTopic)
 	t.Run("compaction freeze", c.compactionFreeze)
+	t.Run("manual broker retention", c.manualBrokerRetention)
 	t.Run("offset retention", c.offsetRetention)
 	t.Run("tiered storage", c.tieredStorage)
 	t.Run("positions survive a restart", func(t *testing.T) {
@@ -114,6 +115,22 @@ func (c harmfulSettings) compactionFreeze(t *testing.T) {
 	}
 	c.ops(t, 0, "up --yes-delete-data --no-verify")
 	eventually(t, "compaction has resumed", func() bool { return c.count(t, "frozen") < 100 })
+}
+
+func (c harmfulSettings) manualBrokerRetention(t *testing.T) {
+	c.ops(t, 0, "config set broker 0 log.retention.ms=-1 --yes")
+	c.ops(t, 0, "topic create old --partitions 1 --yes")
+	_, _, err := c.producer(t).SendMessage(&sarama.ProducerMessage{Topic: "old", Timestamp: time.Now().AddDate(0, 0, -30)})
+	check(t, err)
+	const kept = "the repair keeps the brokers' manual retention settings, because the revert expires up to 1 of 1 record"
+	wantAll(t, c.ops(t, 0, "repair --yes --no-verify"), kept)
+	on(t, c.machine(), "systemctl stop weir-kafka.service") // a stopped broker cannot report its settings before the repair
+	wantAll(t, c.ops(t, 0, "repair --yes --no-verify"), "the repair keeps the brokers' manual retention settings")
+	if n := c.count(t, "old"); n != 1 {
+		t.Errorf("%d of 1 records are left", n)
+	}
+	c.ops(t, 0, "up --yes-delete-data --no-verify")
+	eventually(t, "the record has expired", func() bool { return c.count(t, "old") == 0 })
 }
 
 func (c harmfulSettings) offsetRetention(t *testing.T) {

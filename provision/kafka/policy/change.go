@@ -38,6 +38,8 @@ type Change struct {
 	Consent
 	// RequireConfirmation requires consent for every expiry of records, and not only for an unwritten one.
 	RequireConfirmation bool
+	// KeepRetention keeps the brokers' manual retention settings if reverting them needs consent, instead of refusing the change.
+	KeepRetention bool
 	// Planned, if not nil, receives the brokers' new retention for the preview of the topics.
 	Planned *expiry.Planned
 	// TopicMinISR holds the min.insync.replicas that each declared topic gets after the change.
@@ -107,7 +109,11 @@ func (c Change) guard(ctx context.Context, roll rolling.Roll, choose func(contex
 		return Guarded{}, err
 	}
 	g := Guarded{emptied: emptied(roll.Disks), Probe: c.probe(roll), newVoters: newVoters(spec, previous)}
-	g.Expiries, roll.MayReconfigure = c.expiries(ctx, roll), c.expiryGate(roll)
+	if g.Expiries = c.expiries(ctx, roll); c.KeepRetention && c.ExpireRecords.Check(g.Expiries) != nil {
+		c.keepRetention(roll.Settings, g.Expiries)
+		g.Expiries = c.expiries(ctx, roll)
+	}
+	roll.MayReconfigure = c.expiryGate(roll)
 	if kafka.VersionOrDefault(spec.Version).Features.Has(kafka.AdminProtocol) {
 		roll.RelaxTopics = func(ctx context.Context) { c.relaxTopics(ctx, roll.Admin) }
 	}

@@ -41,6 +41,20 @@ func (c Change) expiries(ctx context.Context, roll rolling.Roll) []expiry.Expiry
 	return c.retentionChange(roll.Settings).Predict(ctx, roll.Admin)
 }
 
+// keepRetention stops the change from setting or deleting any setting of a running broker that can delete records.
+func (c Change) keepRetention(s rolling.Settings, skipped []expiry.Expiry) {
+	deleting := expiry.BrokerSettings()
+	canDelete := func(name string) bool { return slices.Contains(deleting, name) }
+	for _, settings := range s.Dynamic {
+		maps.DeleteFunc(settings, func(name, _ string) bool { return canDelete(name) })
+	}
+	for id, names := range s.Removed {
+		s.Removed[id] = slices.DeleteFunc(names, canDelete)
+	}
+	c.Warn("the repair keeps the brokers' manual retention settings, because the revert " + skipped[0].String() +
+		"; declare them in the stack file, or let the records expire with `ops up --yes-delete-data`")
+}
+
 // expiryGate repeats the check before a broker's dynamic settings change. The broker may have been down when the change
 // began, and a rolling restart can take hours.
 func (c Change) expiryGate(roll rolling.Roll) func(context.Context, int32) error {
@@ -51,6 +65,10 @@ func (c Change) expiryGate(roll rolling.Roll) func(context.Context, int32) error
 			return err
 		}
 		err = c.ExpireRecords.Check(all)
+		if err != nil && c.KeepRetention {
+			c.keepRetention(roll.Settings, all)
+			return nil
+		}
 		if expiry.Refusal(all) != nil || slices.ContainsFunc(c.ExpireRecords.Missing(all), func(e expiry.Expiry) bool { return e.Unknown == "" || e.Uncountable }) {
 			return backoff.Permanent(err)
 		}
