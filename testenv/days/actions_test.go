@@ -27,7 +27,7 @@ func actions() []action {
 	return []action{
 		{"ops topic create", 16, 6, (*day).createTopic},
 		{"ops topic alter", 12, 6, func(d *day) { d.configureTopic("ops topic alter %s", " --config ") }},
-		{"ops topic alter", 10, 16, (*day).addPartitions},
+		{"ops topic alter", 14, 24, (*day).addPartitions},
 		{"ops topic delete", 12, 6, (*day).deleteTopic},
 		{"ops config set", 8, 3, func(d *day) { d.configureTopic("ops config set topic %s", " ") }},
 		{"ops config set", 6, 3, (*day).configureBrokers},
@@ -36,7 +36,7 @@ func actions() []action {
 		{"ops up", 12, 3, (*day).editStackFile},
 		{"ops repair", 3, 1, (*day).repair},
 		{"ops topic reassign", 4, 2, (*day).reassign},
-		{"ops topic reassign", 4, 0, (*day).moveSlowly},
+		{"ops topic reassign", 8, 0, (*day).moveSlowly},
 		{"ops maintenance enable", 2, 1, (*day).enableMaintenance},
 		{"ops maintenance disable", 6, 1, (*day).disableMaintenance},
 		{"ops balance", 3, 1, harmless("ops balance --sample 0 --yes")},
@@ -186,9 +186,10 @@ func (d *day) editStackFile() {
 	next, name := d.declared.clone(), d.topicName(d.chance(70))
 	t, declared := next.topics[name]
 	existing, exists := d.facts.topic(name)
-	routine := slices.Contains(topicNames, name)
+	routine := true
 	switch {
-	case !routine: // the ledger would have to track an internal topic that the stack file declares
+	case !slices.Contains(topicNames, name):
+		d.declareInternal(name)
 		return
 	case d.chance(15):
 		next.fileValue = strconv.Itoa(1000 + d.random.IntN(1000))
@@ -212,6 +213,18 @@ func (d *day) editStackFile() {
 	}
 	consent := d.flag(60, "--yes-delete-data")
 	d.update(next, consent, routine && consent != "")
+}
+
+// declareInternal applies a stack file that declares an internal topic, and then reverts that edit.
+func (d *day) declareInternal(name string) {
+	previous, next, t := d.declared, d.declared.clone(), d.newTopic()
+	t.partitions += 3
+	next.topics[name] = t
+	d.declare(next)
+	r := d.perform(step{line: "ops up --yes --no-verify" + d.flag(60, "--yes-delete-data"), effect: previous.applyTo, optional: true})
+	if d.declare(previous); r.code == 0 {
+		d.perform(d.advised("ops up --yes --no-verify"))
+	}
 }
 
 func (d *day) repair() {

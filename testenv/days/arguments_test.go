@@ -58,7 +58,7 @@ func (d *day) topicName(exists bool) string {
 	switch {
 	case d.moving != "" && d.chance(80):
 		return d.moving
-	case d.chance(15):
+	case d.chance(25):
 		return pick(d, internalTopics)
 	case len(suitable) == 0 || d.chance(5):
 		return pick(d, topicNames)
@@ -87,7 +87,7 @@ func (d *day) settingEdit(config map[string]string) (name, value string) {
 }
 
 func (d *day) newTopic() topic {
-	t := topic{partitions: 1 + d.random.IntN(4), replicas: pick(d, []int{1, 2, 3, 3, 3}), config: map[string]string{}}
+	t := topic{partitions: pick(d, []int{1, 1, 2, 4}), replicas: pick(d, []int{1, 2, 3, 3, 3}), config: map[string]string{}}
 	for range d.random.IntN(3) {
 		name, value := d.setting(topicSettings)
 		t.config[name] = value

@@ -182,7 +182,7 @@ func withoutNamedSettings(f facts, output string) facts {
 	f = maps.Clone(f)
 	maps.DeleteFunc(f, func(k, _ string) bool {
 		name := k[strings.LastIndex(k, "/")+1:]
-		return strings.HasPrefix(k, "broker/") && name != fileSetting && regexp.MustCompile(`(?i)(remove|revert|delete).*`+name).MatchString(output)
+		return strings.HasPrefix(k, "broker/") && name != fileSetting && regexp.MustCompile(`(?i)(remove|revert|delete|changing).*`+name).MatchString(output)
 	})
 	return f
 }

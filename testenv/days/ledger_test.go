@@ -57,7 +57,7 @@ func (f facts) setTopic(name string, t topic) {
 	}
 }
 
-// deleteTopic also removes the groups' offsets for the topic, as Kafka does.
+// deleteTopic also removes the groups' offsets for the topic, like Kafka.
 func (f facts) deleteTopic(name string) {
 	f.remove("topic", name)
 	for _, group := range groupNames {

@@ -17,7 +17,7 @@ type api struct {
 	nonPublic func(path string) bool
 }
 
-// load returns the public packages of the module in dir, and those of the other packages that exist. It reads the
+// load returns the public packages of the module in dir, and the other named packages that exist. It reads the
 // compiler's export data, so everything that is already in the build cache is free.
 func load(dir string, public, others []string) (api, error) {
 	loaded, err := packages.Load(&packages.Config{Dir: dir, Mode: packages.NeedName | packages.NeedTypes | packages.NeedModule}, slices.Concat(public, others)...)
