@@ -71,7 +71,6 @@ func (r *run) restoreLeaders(ctx context.Context, stopping []string) error {
 	if r.RestoreLeaders == nil {
 		return nil
 	}
-	r.restored = true
 	emit := r.emitter("", Leaders)
 	emit(Started, nil)
 	err := Wait(ctx, r.Timeout, func(ctx context.Context) error { return r.RestoreLeaders(ctx, stopping) }, func(err error) { emit(Waiting, err) })
@@ -79,8 +78,15 @@ func (r *run) restoreLeaders(ctx context.Context, stopping []string) error {
 		emit(Failed, err)
 		return r.fail("", Leaders, err)
 	}
+	r.restored, r.gaveUp = true, err != nil
 	emit(Finished, err)
 	return nil
+}
+
+// missedLeaders reports whether leadership has to be restored again once a batch's gates have passed. That happens if a server
+// was still catching up at the last election.
+func (r *run) missedLeaders(ctx context.Context, planned Batch) bool {
+	return r.restored && !r.gaveUp && !planned[0].First && r.RestoreLeaders(ctx, planned.Machines()) != nil
 }
 
 // awaitPeriod waits until check has passed for the whole healthy period, which starts over after each failure.

@@ -21,12 +21,30 @@ func (d *callLog) withLeaders(err error) Rollout {
 	return r
 }
 
-func TestRun_RestoresLeadersBeforeFirstAndAfterEachBatch(t *testing.T) {
+func TestRun_RestoresLeadersBeforeAndAfterEachBatch(t *testing.T) {
 	var d callLog
 	if err := Run(t.Context(), d.withLeaders(nil)); err != nil {
 		t.Fatal(err)
 	}
-	d.expect(t, "check a", "leaders [a]", "before a", "switch a", "after a", "leaders []", "before b", "switch b", "after b", "leaders []", "healthy")
+	d.expect(t, "check a", "leaders [a]", "before a", "switch a", "after a", "leaders []", "before b", "leaders [b]", "switch b", "after b", "leaders []", "healthy")
+}
+
+func TestRun_RestoresLeadersThatLaggedAtTheLastElection(t *testing.T) {
+	var d callLog
+	r := d.withLeaders(nil)
+	restore, missed := r.RestoreLeaders, true
+	r.RestoreLeaders = func(ctx context.Context, stopping []string) error {
+		if err := restore(ctx, stopping); !missed || !slices.Contains(stopping, "b") {
+			return err
+		}
+		missed = false
+		return errGateClosed
+	}
+	if err := Run(t.Context(), r); err != nil {
+		t.Fatal(err)
+	}
+	d.expect(t, "check a", "leaders [a]", "before a", "switch a", "after a", "leaders []",
+		"before b", "leaders [b]", "check b", "leaders [b]", "before b", "switch b", "after b", "leaders []", "healthy")
 }
 
 func TestRun_RepairDoesNotWaitForLeaders(t *testing.T) {

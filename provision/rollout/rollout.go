@@ -51,8 +51,8 @@ type Rollout struct {
 	Before, After func(ctx context.Context, machine string) error
 	// Check is the part of Before that does not prepare for the switch. It must pass before the steps that precede Before.
 	Check func(ctx context.Context, machine string) error
-	// RestoreLeaders, if not nil, is polled after each batch. It is also polled before the first one, whose machines it then
-	// receives, because an interrupted run may have omitted it. The rollout continues if it fails or times out.
+	// RestoreLeaders, if not nil, is polled after each batch. It is also polled before each one, whose machines it then
+	// receives, because an interrupted run or a lagging server may have been left out. The rollout continues if it fails or times out.
 	RestoreLeaders func(ctx context.Context, stopping []string) error
 	// Pacing requires Check.
 	Pacing Pacing
@@ -238,8 +238,8 @@ type run struct {
 	Rollout
 	// batch is the current value of [Event.Batch].
 	batch []string
-	// restored is true once RestoreLeaders has been polled.
-	restored bool
+	// restored is true once RestoreLeaders has been polled, and gaveUp if it did not succeed the last time.
+	restored, gaveUp bool
 	// prepared lists the machines whose Before hook has begun, and due is the current value of [Pacing.Due].
 	prepared []string
 	due      map[string]bool
@@ -294,7 +294,7 @@ func (r *run) rolling(ctx context.Context) error {
 
 // awaitNext returns the next machines once their Before gates have passed.
 func (r *run) awaitNext(ctx context.Context, pending []string) ([]string, error) {
-	for {
+	for recheck := r.restored; ; {
 		planned, err := r.next(ctx, pending)
 		if err != nil || r.Before == nil {
 			return planned.Machines(), err
@@ -306,7 +306,9 @@ func (r *run) awaitNext(ctx context.Context, pending []string) ([]string, error)
 				return err
 			})
 		}
-		if !errors.Is(err, errOvertaken) {
+		if err == nil && recheck && r.missedLeaders(ctx, planned) {
+			r.restored, recheck = false, false
+		} else if !errors.Is(err, errOvertaken) {
 			return batch, err
 		}
 	}
