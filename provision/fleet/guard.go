@@ -52,7 +52,7 @@ type Planner interface {
 	// step is applied before Steps is called again, because leadership may have moved.
 	Steps(ctx context.Context) ([]Step, error)
 	// FinalSteps returns the Finish steps that Healthy would perform, for display in a plan, keyed by machine or
-	// by "" for the cluster. It assumes that the plans in restarts have been applied by then.
+	// by "" for the cluster. It assumes that the plans in restarts have been applied by then, each in the order of its steps.
 	FinalSteps(ctx context.Context, restarts []machine.Plan) (map[string][]machine.Step, error)
 }
 

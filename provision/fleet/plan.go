@@ -268,7 +268,7 @@ func (p *Plan) arrange(ctx context.Context, g Guard) error {
 			return err
 		}
 	}
-	restarts := restartsAfterChange(steps)
+	restarts := restartsOf(steps, p.Machines)
 	for _, m := range p.Machines {
 		if slices.Contains(pending, m.Machine) {
 			restarts = append(restarts, m.Plan)
@@ -284,14 +284,20 @@ func (p *Plan) arrange(ctx context.Context, g Guard) error {
 	return err
 }
 
-// restartsAfterChange returns the restarts that some steps perform on machines whose files an earlier step has changed.
-func restartsAfterChange(steps []Step) (restarts []machine.Plan) {
+// restartsOf returns the restarts that steps perform by themselves. Each is followed by the changes that its machine still
+// awaits by then.
+func restartsOf(steps []Step, machines []MachinePlan) (restarts []machine.Plan) {
 	changed := map[string]machine.State{}
 	for _, s := range steps {
-		for _, name := range s.On {
-			if _, ok := changed[name]; ok {
-				restarts = append(restarts, restartPlan(name, s.Restart))
+		for _, m := range machines {
+			if !slices.Contains(s.On, m.Machine) {
+				continue
 			}
+			restart := restartPlan(m.Machine, s.Restart)
+			if _, done := changed[m.Machine]; !done {
+				restart.Steps = append(restart.Steps, m.In(machine.Switch)...)
+			}
+			restarts = append(restarts, restart)
 		}
 		maps.Copy(changed, s.States)
 	}

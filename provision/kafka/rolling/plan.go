@@ -15,9 +15,12 @@ import (
 
 // FinalSteps predicts the dynamic updates that are applied to the running brokers at the end of a change.
 func (r Roll) FinalSteps(ctx context.Context, restarts []machine.Plan) (map[string][]machine.Step, error) {
-	restarted, controllers := restartedNodes(restarts)
+	restarted, controllers := restartedNodes(restarts, func(string) bool { return true })
 	all, names := map[string][]machine.Step{}, slices.Sorted(maps.Keys(r.Brokers))
-	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(restarted, name) })
+	names = slices.DeleteFunc(names, func(name string) bool {
+		renewed, _ := restartedNodes(restarts, func(file string) bool { return file == r.Renewals[r.Brokers[name]].File })
+		return slices.Contains(renewed, name)
+	})
 	for i, files := range parallel.Map(names, func(name string) map[string]string { return r.staleKeyStores(ctx, r.Brokers[name]) }) {
 		if len(files) > 0 {
 			all[names[i]] = SettingSteps(files)
@@ -61,9 +64,13 @@ func (r Roll) FinalSteps(ctx context.Context, restarts []machine.Plan) (map[stri
 }
 
 // restartedNodes returns the machines whose broker, and whose dedicated controller, does not keep running. A machine with both
-// can restart only one of them.
-func restartedNodes(restarts []machine.Plan) (brokers, controllers []string) {
+// can restart only one of them. A restart does not count if it precedes the change of a file that matters.
+func restartedNodes(restarts []machine.Plan, matters func(file string) bool) (brokers, controllers []string) {
 	for _, p := range restarts {
+		writes := func(s machine.Step) bool { return s.Kind == "file" && matters(s.Target) }
+		if len(p.Steps) > 0 && p.Steps[0].Action == machine.Restart && slices.ContainsFunc(p.Steps, writes) {
+			continue
+		}
 		broker, controller := p.StartsUnit(kafka.Unit), p.StartsUnit(kafka.ControllerUnit)
 		if broker || !controller {
 			brokers = append(brokers, p.Machine)
