@@ -50,6 +50,7 @@ var hazardous = map[string]string{
 	"a controller's machine can be recreated":     "dedicated:1 identify up recreate:m5 ops_preview succeeds destroy-all:m5 pulumi-up succeeds",
 	"no machine is recreated while one is down":   identified + "stop:m2 wait recreate:m3 ops_preview fails=cannot_replace_machine_m3",
 	"a recreation needs connected voters":         identified + "recreate:m3 cut-link:m1 ops_preview fails=cannot_reach",
+	"one of two voters is not recreated":          "single:1 add up identify up recreate:m5 ops_preview fails=no_majority",
 	"the only replica's machine is not recreated": identified + "assign:m3 wait recreate:m3 ops_preview fails=only_in-sync_replica",
 
 	// Restarts.
@@ -172,6 +173,7 @@ var hazardous = map[string]string{
 	"a migration removes no broker":                   "zookeeper:1 add up migrate remove ops_up_--yes refused=revert",
 	"a migration waits for the ISR":                   "zookeeper:1 migrate m3:_start>lag:m1 m3:_start>lag:m2 up succeeds",
 	"a migration waits for every broker":              "zookeeper:1 migrate format>stop:m3 up fails=m3_is_not_registered",
+	"a migration waits for a majority of controllers": "zookeeper:1 migrate 5*restart>empty-controller:m1 up fails=of_the_other_voters",
 	"a rollback waits for the ISR":                    dualWrite + "migrate lag:m2 wait up succeeds",
 	"a finalization needs its confirmation":           dualWrite + "drop-zookeeper ops_up_--yes refused=confirm",
 	"a finalization waits for the ISR":                dualWrite + "drop-zookeeper lag:m2 wait finalize succeeds",
@@ -186,6 +188,8 @@ var hazardous = map[string]string{
 	"lost migration controllers are not recreated":    dualWrite + "empty-controller:m1 empty-controller:m2 empty-controller:m3 wait up fails=lost_its_metadata avoids=format",
 	"members restart one at a time":                   "zookeeper:1 ops_roll_--yes_--zookeeper succeeds",
 	"no member restarts while another hangs":          "zookeeper:1 freeze:m2 freeze:m3 wait ops_roll_--yes_--zookeeper fails=. avoids=restart",
+	"no member restarts while another is down":        "zookeeper:1 stop-member:m2 wait ops_roll_--yes_--zookeeper_--only=m1 fails=m2 avoids=restart",
+	"a member that is down can be restarted":          "zookeeper:1 stop-member:m2 wait ops_roll_--yes_--zookeeper_--only=m2 succeeds",
 	"empty members do not outvote the last one":       "zookeeper:1 destroy-all:m1 destroy-all:m2 up fails=overwrite avoids=start",
 	"two members are not replaced together":           "zookeeper:1 destroy:m1 destroy:m2 replace:m1 replace:m2 up refused=at_most_1",
 	"an unreachable member that runs is not replaced": "zookeeper:1 replace:m3 hide:m3 up refused=still_running",

@@ -177,6 +177,8 @@ var regressions = map[string]string{
 	"a broker is wiped during the reload of its key store":                "old-vault:0 renew@15 wipe:m2 wait repair",
 	"a recovery includes a successor that is no longer declared":          "plain:1 replace:m2 up@20:m1 replace:m5 repair",
 	"a broker that an unfinished update added can be declared again":      "dedicated:14 colocated add up@31 revert balance repair",
+	"leadership returns after a repair while another broker lagged":       "old:0 tls up@13 stop-all replace:m1 repair",
+	"a restart loads the key store that an earlier run has written":       "vault:9 replace:m5 renew@40:m6 repair",
 }
 
 func TestRegressions(t *testing.T) {
