@@ -7,6 +7,9 @@
 //
 // [Program] declares the cluster's resources, and [Recover] reconstructs a lost stack file. The package only
 // forwards to the packages under infra/internal.
+//
+// The sections of Config are aliases, but Config itself is a separate type with the same fields. An alias would require all
+// of its methods, and therefore all components, to be in the package that defines the sections.
 package stack
 
 import (

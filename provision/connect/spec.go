@@ -1,6 +1,13 @@
 // Package connect derives the machine states of Kafka Connect workers, and gates their rolling restart. Its
 // subpackages declare, deploy and inspect the connectors that run on the workers.
 //
+// The key of the REST API's CA is also on the workers' machines, because workers with different CAs reject each other during
+// a rolling restart. The release always includes MirrorMaker, so that removing a mirror during a failover restarts no
+// worker.
+//
+// A timer on each worker restarts failed tasks and writes their metrics. The exporter would need a REST certificate for
+// that, and an extension inside the worker could not report that the worker is down.
+//
 // This package is not part of weir's public API.
 package connect
 

@@ -1,6 +1,9 @@
 // Package journal records who changed what in the systemd journals of the machines, from which a company's log system
 // collects it. A failure to record is only a warning, because it must not prevent the repair of a cluster.
 //
+// The lines have their own script, which runs only when there is a change. Writing them from the lock would also mark the
+// machines that an update only inspects, and writing them at the end of a run would lose them if the run is killed.
+//
 // This package is not part of weir's public API.
 package journal
 

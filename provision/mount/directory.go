@@ -2,6 +2,10 @@
 // and with /etc/fstab and the mount units. That distinguishes an unmounted or unrelated disk from an empty replacement.
 // It also inspects and allocates the reserve on those file systems.
 //
+// The record is in /etc, because the manifests may be on the missing disk, and the state can be lost. A new UUID is not
+// enough for a refusal, because a replacement has one too. The units do not check the mounts, because adding that would
+// restart every broker.
+//
 // This package is not part of weir's public API.
 package mount
 

@@ -1,4 +1,8 @@
 // Package applied defines the record of a stack's configuration that each successful update stores in the state.
+//
+// Referenced files and secrets are not recorded. During a repair, the provider compares the inputs that they yield with the
+// previous ones, which also works for older states. A repair marks the state before it begins, so that it can resume itself
+// but no other update.
 package applied
 
 import (

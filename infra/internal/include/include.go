@@ -1,5 +1,12 @@
 // Package include merges the files that a stack file lists under include into its cluster. It works on YAML nodes,
 // so that an entry is decoded, normalized by Pulumi and validated in the same way wherever it is declared.
+//
+// Files are listed by name, because with a pattern, a renamed or uncommitted file would silently delete its users. ops runs
+// the engine with a merged copy of the stack file, because the check for outdated checkouts reads the earlier settings from
+// the stack's history.
+//
+// The parser enforces a file's prefixes, because all connectors share one principal, so ACLs cannot separate them. It checks
+// the settings that are known to name a topic or group, and leaves the others to the review.
 package include
 
 import (

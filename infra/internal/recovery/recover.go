@@ -1,5 +1,8 @@
 // Package recovery reconstructs a lost stack file from the files on a cluster's machines. It identifies and
 // orders the machines, and each component recovers its own section.
+//
+// A broker with overrides also has a file with the cluster-wide values that they replace, because a difference between
+// machines could otherwise be an interrupted change.
 package recovery
 
 import (

@@ -1,6 +1,10 @@
 // Package archive defines the format of a backup, which docs/reference/backup-format.md specifies, and reads it. It distrusts
 // everything that it reads.
 //
+// A segment holds all partitions of one topic. An object for each partition would multiply the requests and buffers, and one
+// for all topics would keep short-lived records for as long as the longest retention. Segments are found by bisection, so no
+// index grows with the data.
+//
 // This package is not part of weir's public API.
 package archive
 

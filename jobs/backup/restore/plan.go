@@ -4,6 +4,8 @@
 // batches, with the same producer id and sequence numbers, so Kafka discards a batch that a killed attempt still had in flight.
 // At the end, the records are read back and compared.
 //
+// Temporary topic settings show that a restore is unfinished, because they never expire, unlike its group.
+//
 // This package is not part of weir's public API.
 package restore
 

@@ -1,5 +1,9 @@
 // Package store keeps the immutable objects of a backup in a directory or in S3, and encrypts them.
 //
+// Encryption uses AES-GCM and HKDF from the standard library. age would not bind an object to its name, and anyone with the
+// public key could forge one. A new key encrypts the old keys, whereas a fixed data key would let an exposed key read future
+// objects.
+//
 // This package is not part of weir's public API.
 package store
 

@@ -3,6 +3,13 @@
 // A writer has no state of its own. Every object has the next number of its sequence and is created only if that number is free,
 // so after a crash, a failed write or a conflict with another writer, a new writer continues from what is stored.
 //
+// A record expires relative to its deletion in Kafka, because expiring by age would drop records that the topic still has. A
+// compacted topic is copied again, because compacting the backup would need memory for every key. Offset commits are copied
+// from __consumer_offsets, because polling gives a group's position only at each checkpoint.
+//
+// The writer records evidence of loss, such as a fetch that skips offsets, and a restore refuses on it. A rule based on lag
+// would refuse after every pause.
+//
 // This package is not part of weir's public API.
 package writer
 

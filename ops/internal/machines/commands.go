@@ -1,4 +1,7 @@
 // Package machines implements the commands that operate on machines and their services.
+//
+// ops ssh uses the built-in SSH client, because an external one could not be given a private key without a file, a password,
+// or a pinned host key for each jump host.
 package machines
 
 import (

@@ -1,8 +1,3 @@
-// Package simulator runs weir's real commands and provider against package model, in virtual time. A scenario is
-// a list of actions: edits of the stack file, commands and faults. The simulator can kill a command after any of its
-// mutations, checks the invariants after every action, and finally follows the printed hints to a healthy cluster.
-//
-// Only tests use this package. CONTRIBUTING.md describes how to run it and how to extend it.
 package simulator
 
 import (

@@ -1,6 +1,9 @@
 // Package deploy brings a set of connectors and mirrors to its declared state. Nothing changes until a worker has
 // validated all of them.
 //
+// A set also owns its ACLs and secret files, which would otherwise change before the validation. A record on each worker
+// lists the set's connectors and ACLs, so that an interrupted change or a lost state leaves nothing behind.
+//
 // This package is not part of weir's public API.
 package deploy
 

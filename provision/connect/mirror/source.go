@@ -1,6 +1,10 @@
 // Package mirror inspects the two clusters of a mirror: whether it may be created, how far it lags, and whether
 // clients can move to the target. It never writes to the source.
 //
+// An uncompacted log loses records only at its ends, so a comparison can resume from saved pairs of matching offsets. They
+// are in a file that the user names rather than in a cache, because a temporary change of cleanup.policy would invalidate
+// them unnoticed.
+//
 // This package is not part of weir's public API.
 package mirror
 

@@ -8,6 +8,9 @@
 // The subclasses are in MirrorMaker's package, because it has no public extension point for topic creation. Each
 // machine compiles them against its release, so a changed signature fails before the worker stops.
 //
+// Remote JMX or an exporter agent would serve the MBeans on another port with its own authentication, in a process that
+// holds every connector's secrets.
+//
 // This package is not part of weir's public API.
 package workerplugin
 

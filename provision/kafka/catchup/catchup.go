@@ -1,6 +1,10 @@
 // Package catchup measures how far Kafka's nodes are from being in sync: the replicas that they copy, the metadata that
 // they fetch, and the logs that they recover after a crash.
 //
+// A replica's progress is its growth relative to the leader. The number of copied bytes increases even while the replica
+// falls behind, and the difference in size shrinks whenever retention deletes a segment. Log recovery is measured as the
+// bytes that the process reads, because the broker serves no requests yet, and its messages depend on the log level.
+//
 // This package is not part of weir's public API.
 package catchup
 

@@ -4,6 +4,9 @@
 // [cluster.Demotion] is written before the first reorder and deleted after the last, and every operation plans from the
 // cluster's current state. A killed operation therefore stays visible, and either direction can be run again.
 //
+// The original replica order is not stored, because topics and reassignments outdate it. A cordon would also keep new topics
+// off the broker, but Kafka then rejects every reorder that names it, so only an empty broker is cordoned.
+//
 // This package is not part of weir's public API.
 package demotion
 

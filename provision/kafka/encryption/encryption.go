@@ -1,5 +1,10 @@
 // Package encryption enables and disables TLS and authentication on a running cluster.
 //
+// Changing the inter-broker listener takes two rolling restarts, because every broker must offer the listener before any
+// broker uses it. Running brokers report their listeners and CA, so a run can resume in either direction. Between restarts,
+// the metadata must contain each controller's new address (KIP-853), which controllers before Kafka 4.1 rarely report to the
+// leader.
+//
 // This package is not part of weir's public API.
 package encryption
 

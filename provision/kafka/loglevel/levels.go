@@ -2,6 +2,10 @@
 //
 // A node keeps such changes only in memory, and accepts them only for loggers that exist in its process.
 //
+// An update reverts temporary levels. Kafka reports only effective levels, so a temporary one cannot be told from a declared
+// one that was removed, and a forgotten DEBUG can fill a disk. Having Log4j watch its file would change that file on every
+// cluster, and Log4j 1 cannot be configured to do it.
+//
 // This package is not part of weir's public API.
 package loglevel
 

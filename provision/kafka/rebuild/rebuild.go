@@ -4,6 +4,9 @@
 // cluster-wide default of the follower rate, which limits only the replicas that their topics list. Other tools overwrite those
 // lists, so a cluster-wide record shows that the rate is weir's. All are set in one request, so a killed run leaves no throttle without its record.
 //
+// In each topic's list, an entry for a partition that cannot exist separates the rebuild's replicas from the others. A
+// reassignment can therefore share the list, and drift can ignore the rebuild's part.
+//
 // This package is not part of weir's public API.
 package rebuild
 

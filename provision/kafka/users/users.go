@@ -1,5 +1,9 @@
 // Package users brings a user's passwords, ACLs and quotas to their declared state.
 //
+// Removing a user first revokes all of its ACLs, including manually created ones, because Kafka authorizes every request but
+// checks a password only when a connection authenticates. Kafka does not reveal passwords, so a refresh verifies them by
+// authenticating.
+//
 // This package is not part of weir's public API.
 package users
 

@@ -2,6 +2,10 @@
 // supplies its arguments as a [Component], and its own checks as the hooks of a [Resource].
 //
 // The exported types with pulumi tags are part of the provider's schema, and their comments are its descriptions.
+//
+// Each machine's desired state is computed as an input, and Read stores the observed state in the same property, so that
+// previews and refreshes show files. While a value is unknown, the old one is kept, because an empty one would appear as the
+// deletion of every file.
 package lifecycle
 
 import (

@@ -127,7 +127,8 @@ func unwrapSecret(value resource.PropertyValue) (any, bool) {
 }
 
 // snapshotManager saves the state before and after each mutating step. It replays the steps with the engine's test
-// journal, because Pulumi's supported snapshot managers import the cloud SDKs (see docs/design.md).
+// journal, because Pulumi's supported snapshot managers import the cloud SDKs. The journal's API can change in any
+// release, so TestRun_SavesStateAroundEveryStep checks it with the real engine.
 type snapshotManager struct {
 	stack Stack
 	name  tokens.QName

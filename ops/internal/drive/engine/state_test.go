@@ -23,7 +23,7 @@ import (
 
 const itemType = "weir:index:Item"
 
-// The state is built by engine.JournalEntries, which Pulumi maintains for its own tests (see docs/design.md).
+// The state is built by engine.JournalEntries, which Pulumi maintains for its own tests.
 // This test runs the real engine, and checks the state file during and after each kind of step. If it fails
 // after an upgrade of Pulumi, compare JournalEntries.Snap with backend.SnapshotManager.
 func TestRun_SavesStateAroundEveryStep(t *testing.T) {

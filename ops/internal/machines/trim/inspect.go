@@ -2,6 +2,11 @@
 // and deletes the oldest records of one topic from their disks, as each broker's retention would.
 //
 // Nothing is recorded, because every intermediate state is a set of valid logs on which the brokers may start.
+//
+// Starting the brokers on the reserve and sending DeleteRecords would race with the producers until the next retention
+// check, and would free nothing of a partition that has a single segment. Holding the producers back would need a quota or a
+// firewall rule, which a kill leaves behind. The cost is a dependency on the formats of the offset index and of the stored
+// topic settings.
 package trim
 
 import (

@@ -1,13 +1,3 @@
-// Package model simulates Linux machines and the Kafka cluster that runs on them, for weir's simulator.
-//
-// A machine has files and systemd units, and responds to weir's scripts. Starting a unit starts a Kafka node, which is
-// configured only by the files on its machine. The nodes form a quorum, register, replicate and serve the Kafka
-// protocol, so weir's code observes the consequences of its own changes. A producer writes to every partition
-// throughout. docs/design.md lists the model's limits.
-//
-// A [World] must be used inside a testing/synctest bubble. Requests take no virtual time, because sarama holds mutexes
-// while it waits for them, and a goroutine that waits for a mutex stops the virtual clock. A request that would time out
-// therefore fails immediately, with the error of a timeout.
 package model
 
 import (

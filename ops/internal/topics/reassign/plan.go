@@ -4,6 +4,10 @@
 // It guarantees that the throttles and cordons that it set, and no others, are removed regardless of how a run
 // ends. An interrupted run cancels its current batch, and a killed run is resumed by the next one. Reassignments
 // started by other tools are cancelled only after confirmation. A plan is a pure function of the cluster's state.
+//
+// A drain replans until the broker is empty, because topics change while replicas are copied, and older versions of Kafka
+// cannot cordon a broker. A saved plan has a digest of each topic's assignment. Kafka's reassignment file has only the
+// targets, so it could not show that the cluster has changed since, or where an interrupted run stopped.
 package reassign
 
 import (

@@ -1,5 +1,7 @@
 // Package storecopy installs the service that copies the user's own key stores and trust stores to where the nodes can
 // read them, and has running nodes reload them after a renewal.
+//
+// The copies are saved to disk only while a renewed file is rejected, so that the nodes can still start after a reboot.
 package storecopy
 
 import (

@@ -1,0 +1,54 @@
+// Package simulator runs weir's real commands and provider against package model, in virtual time. A scenario is
+// a list of actions: edits of the stack file, commands and faults. The simulator can kill a command after any of its
+// mutations, checks the invariants after every action, and finally follows the printed hints to a healthy cluster.
+//
+// Only tests use this package. CONTRIBUTING.md describes how to run it and how to extend it.
+//
+// # Scenarios
+//
+// Commands run from their command lines, in a temporary project with a state file, its history and run logs, which a kill
+// also copies. The operator answers their prompts, reads their messages, and otherwise knows only its own edits and which
+// machines and disks are gone.
+//
+// A machine can lose its disks, be lost permanently, or be off during a command. A temporary fault lasts for one command: a
+// machine is partitioned from the others in one or both directions, or from the workstation; its servers are frozen; its
+// replicas lag; or its ZooKeeper member stops. A request or script can also take effect and then time out.
+//
+// # Invariants
+//
+//   - No acknowledged record is lost while any disk has it, even if a hint suggested the loss.
+//   - weir takes no partition below its minimum ISR, and the quorum not below a majority, unless a warning names that
+//     machine and that partition or the quorum.
+//   - A registered broker stops only while every partition has a full ISR, unless it has no replicas and is being removed.
+//     weir is allowed 3 s to notice a fault, or a broker that has registered again.
+//   - A restarted broker that is in sync leads its partitions again before the next one restarts.
+//   - weir names the unreachable peers before it stops a broker that is cut off from its controller.
+//   - The gate after a restart passes only once the server has rejoined, or a removed broker has been fenced.
+//   - An update of a settled cluster that exits with 0 leaves it healthy and as declared at that moment. Each node can then
+//     restart, and so can all of them together.
+//   - Feature levels are raised, and a migration becomes irreversible, only with --yes-finalize.
+//   - An update that reports no changes has written no Kafka configuration, and no machine changes after its lock is lost.
+//   - After a successful update of a settled cluster, the run log has the previewed steps of each machine, in order and with
+//     the same diffs, and no others, apart from formatting empty data directories, and removing unused releases and the
+//     dynamic configs of a broker that was down. The plan of a change with several steps shows their net effect. Then every
+//     previewed file and service must change, the headlines must be logged in order, except for the last, waits and
+//     deletions, and no machine may be interrupted more than twice for each step.
+//   - ops repair changes nothing while an update is unfinished.
+//   - With kafka.rebuildThrottle, an update throttles a broker before it starts without its replicas, or warns. No throttle
+//     or demotion of a rebuild outlasts a successful update.
+//   - No undeclared principal has access.
+//   - After the loss of one machine, the hints lead to a healthy cluster within five commands, or nine if all nodes have
+//     also stopped.
+//
+// # Limits
+//
+// The search skips these cases, in which the last invariant is known not to hold or has not been checked:
+//
+//   - A machine is lost after the quorum has already lost its majority.
+//   - A second machine is lost while a ZooKeeper member is being replaced.
+//   - A cluster that uses ZooKeeper is stopped, and also loses a disk or a machine.
+//   - A machine is lost while it has two of four voters, as one briefly does during the finalization of a migration. Kafka
+//     3.9 has no quorum recovery.
+//
+// Random scenarios do not include adoption. Only the fixed hazards replace a machine in place, as a Pulumi program does.
+package simulator
