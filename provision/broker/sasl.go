@@ -34,7 +34,7 @@ func Authenticate(conn io.ReadWriter, client string, l Login) error {
 		if !known {
 			return fmt.Errorf("SASL mechanism %s is not supported by weir", l.Mechanism)
 		}
-		c, err := hash.NewClient(l.User, l.Password, "")
+		c, err := hash.NewClientUnprepped(l.User, l.Password, "") // Kafka does not normalize passwords (ScramFormatter.normalize)
 		if err != nil {
 			return err
 		}

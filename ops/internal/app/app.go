@@ -29,6 +29,9 @@ type App struct {
 	ClusterName string
 	// Inventory is the path of a file that describes the cluster. If set, it is used instead of the stack.
 	Inventory string
+	// Client is used instead of the stack if it is set. AcceptsClient is true if the command would work with it.
+	Client        Client
+	AcceptsClient bool
 	// ExcludedMachines lists machines to exclude, as if they were not in the stack file.
 	ExcludedMachines []string
 	// Via is the machine to tunnel all connections through, or "" to connect directly.

@@ -117,11 +117,7 @@ func (a *App) Complete(ctx context.Context, query func(context.Context, *connect
 	a.Console.Interactive, a.Console.Err = false, io.Discard // suppress prompts and messages
 	a.completing = true
 	words, _ := timeout.Bounded(ctx, func() ([]string, error) {
-		cluster, err := a.Cluster(ctx)
-		if err != nil {
-			return nil, err
-		}
-		s, err := connection.Open(ctx, cluster, a.Connection())
+		s, err := a.UnverifiedSession(ctx)
 		if err != nil {
 			return nil, err
 		}

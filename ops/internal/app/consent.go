@@ -44,6 +44,9 @@ var ErrNothingChanged = errors.New("no changes were made")
 
 // Confirm prompts the user to confirm a change. In a dry run, it returns false and no error.
 func (a *App) Confirm(k *Consent, what string) (bool, error) {
+	if a.IsClient() {
+		a.Console.Note(uncheckedWithoutStack)
+	}
 	switch {
 	case k.DryRun:
 		return false, nil

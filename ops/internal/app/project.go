@@ -11,6 +11,7 @@ import (
 	"weir/infra/stack"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
+	"weir/provision/hint"
 	"weir/provision/remote"
 )
 
@@ -18,6 +19,8 @@ import (
 // needed.
 func (a *App) StackOption() string {
 	switch {
+	case a.IsClient():
+		return a.Client.option()
 	case a.Inventory != "":
 		return " --inventory " + remote.Quote(a.Inventory)
 	case a.Stack == LocalStack && DefaultStack() == LocalStack:
@@ -69,7 +72,13 @@ func (a *App) projectBy(find func(dir string) (drive.Project, error)) (drive.Pro
 	if a.Inventory != "" {
 		return drive.Project{}, exit.Usage(errors.New("this command requires a stack and does not support --inventory"))
 	}
+	if a.IsClient() {
+		return drive.Project{}, exit.Usage(errors.New("this command requires the stack, and does not support --client-config or --bootstrap-server"))
+	}
 	p, err := find(cmp.Or(a.Dir, ProjectDir()))
+	if a.AcceptsClient {
+		err = hint.Wrap(err, "to connect with an application's credentials instead, pass --client-config (docs/applications.md)")
+	}
 	if err != nil {
 		return p, exit.Usage(err)
 	}

@@ -107,6 +107,9 @@ func (a *App) LogRun(ctx context.Context, logs runlog.Dir, name string, do func(
 
 // LogSession calls do, and logs it as a session: a shell, a remote command or a console client.
 func (a *App) LogSession(ctx context.Context, do func(*runlog.Log) error) (err error) {
+	if a.IsClient() {
+		return do(nil)
+	}
 	logs, name, err := a.RunLogs()
 	if err != nil {
 		return err
@@ -161,6 +164,10 @@ func (a *App) LogChange(ctx context.Context, what string, do func() error) error
 
 // LogLocalChange is like LogChange for a change on this host, which is not recorded in the machines' journals.
 func (a *App) LogLocalChange(ctx context.Context, what string, do func() error) error {
+	if a.IsClient() {
+		a.Console.IgnoreBrokenPipe()
+		return do()
+	}
 	logs, name, err := a.RunLogs()
 	if err != nil {
 		return err

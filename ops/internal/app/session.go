@@ -122,8 +122,8 @@ const GuardTimeout = 3 * time.Second
 // caller must close the session.
 func (a *App) Session(ctx context.Context) (*connection.Session, error) {
 	s, err := a.UnverifiedSession(ctx)
-	if err != nil {
-		return nil, err
+	if err != nil || s.IsClient() { // a client has no recorded ID
+		return s, err
 	}
 	if err := a.Guard(ctx, s); err != nil {
 		return nil, errors.Join(err, s.Close())
@@ -181,6 +181,9 @@ func (a *App) pending(ctx context.Context) (inventory.Cluster, error) {
 // UnverifiedSession is like Session, but does not check the cluster ID. It is for commands that must work while the
 // brokers are down.
 func (a *App) UnverifiedSession(ctx context.Context) (*connection.Session, error) {
+	if a.IsClient() {
+		return a.clientSession(ctx)
+	}
 	cluster, err := a.Cluster(ctx)
 	if err != nil {
 		return nil, err

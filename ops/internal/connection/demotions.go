@@ -10,12 +10,13 @@ import (
 	"weir/provision/kafka/cluster"
 )
 
-// Demotions returns the demotions according to the first of the brokers that responds. The views of a session omit them.
+// Demotions returns the demotions according to the first of the brokers that responds.
 func (s *Session) Demotions(ctx context.Context, brokers map[int32]string) ([]cluster.Demotion, error) {
 	if s.RequireFeature(kafka.DemoteBroker.Needs) != nil {
 		return nil, nil
 	}
-	return QueryAny(ctx, s, brokers, cluster.ReadDemotions)
+	view, err := s.Read(ctx, cluster.View{}, cluster.Demotions, brokers)
+	return view.Demotions, err
 }
 
 // Cordons returns the cordons of those brokers that respond.

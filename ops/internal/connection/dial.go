@@ -22,6 +22,9 @@ func (s *Session) DialContext(ctx context.Context, network, address string) (net
 	if err != nil {
 		return nil, err
 	}
+	if s.IsClient() {
+		return s.dialAsClient(ctx, network, address, host)
+	}
 	if conn, err := s.dialTLS(ctx, network, address); conn != nil || err != nil {
 		return conn, err
 	}

@@ -1,5 +1,5 @@
 // Package connection opens connections to the cluster that an inventory describes: SSH to its machines, the Kafka
-// protocol to its brokers, and plain TCP to everything else.
+// protocol to its brokers, and plain TCP to everything else. [OpenClient] connects with an application's credentials instead.
 //
 // It guarantees the following:
 //

@@ -91,7 +91,7 @@ func (s *Session) Client(ctx context.Context) (sarama.Client, error) {
 		if s.clients.client != nil {
 			return s.clients.client, nil
 		}
-		client, err := sarama.NewClient(s.Cluster.Bootstrap(), s.config(timeout.Factor(ctx)))
+		client, err := sarama.NewClient(s.Bootstrap(), s.config(timeout.Factor(ctx)))
 		if err != nil {
 			return nil, err
 		}
@@ -99,7 +99,7 @@ func (s *Session) Client(ctx context.Context) (sarama.Client, error) {
 		return s.clients.client, nil
 	})
 	if err != nil {
-		return nil, fmt.Errorf("cannot connect to any of the brokers %v: %w", s.Cluster.Bootstrap(), err)
+		return nil, fmt.Errorf("cannot connect to any of the brokers %v: %w", s.Bootstrap(), err)
 	}
 	return client, nil
 }
@@ -151,7 +151,7 @@ func (s *Session) metadata(ctx context.Context, machine string, request metadata
 		return cluster.View{}, err
 	}
 	v := cluster.ViewOf(resp)
-	if s.IsKRaft() {
+	if v.Partial = s.IsClient(); s.IsKRaft() && !s.IsClient() {
 		v.Controller = -1
 	}
 	err = s.completeMetadata(ctx, &v)
@@ -160,9 +160,9 @@ func (s *Session) metadata(ctx context.Context, machine string, request metadata
 
 // AnyMetadata queries all declared brokers concurrently and returns the first response, so a dead broker
 // costs no time. In KRaft mode it names the active controller, or -1 if none was found, and skips
-// brokers that are cut off from that controller.
+// brokers that are cut off from that controller. A client's session names a broker that forwards to the controller instead.
 func (s *Session) AnyMetadata(ctx context.Context) (cluster.View, error) {
-	if !s.IsKRaft() {
+	if !s.IsKRaft() || s.IsClient() {
 		return s.firstMetadata(ctx, allTopics, nil)
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -216,6 +216,9 @@ func (s *Session) firstMetadata(ctx context.Context, request metadataRequest, st
 func (s *Session) BrokerAddress(machine string) (string, error) {
 	if s.Cluster.Kafka == nil {
 		return "", ErrNoKafka
+	}
+	if s.IsClient() {
+		return machine, nil
 	}
 	m, err := s.Cluster.Machine(machine)
 	if err != nil {

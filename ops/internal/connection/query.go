@@ -71,30 +71,35 @@ func QueryAny[T any](ctx context.Context, s *Session, brokers map[int32]string, 
 }
 
 // View returns the cluster metadata from the first broker that responds, including the eligible leaders of
-// leaderless partitions. It does not include min.insync.replicas.
+// leaderless partitions. The other parts are unknown; see [Session.Read].
 func (s *Session) View(ctx context.Context) (cluster.View, error) {
 	view, err := s.AnyMetadata(ctx)
 	if err = cmp.Or(err, view.Err()); err != nil {
 		return cluster.View{}, err
 	}
-	err = s.ReadEligible(ctx, &view)
-	return view, err
+	return s.Read(ctx, view, cluster.EligibleLeaders, view.Brokers)
 }
 
-// ReadEligible adds the eligible leaders of leaderless partitions to a view.
-func (s *Session) ReadEligible(ctx context.Context, view *cluster.View) error {
-	if !s.IsKRaft() {
-		return nil
+// Read adds parts to a view, according to the first of the brokers that responds. On failure, it returns the view unchanged.
+func (s *Session) Read(ctx context.Context, view cluster.View, parts cluster.Part, brokers map[int32]string) (cluster.View, error) {
+	if len(brokers) == 0 {
+		return view, nil
 	}
-	var errs []error
-	for _, address := range view.Brokers {
-		err := view.AskEligible(ctx, s.Access(), address)
-		if err == nil {
-			return nil
-		}
-		errs = append(errs, err)
+	ctx, cancel := timeout.Limit(ctx, queryTimeout)
+	defer cancel()
+	k := s.Cluster.Kafka
+	reader := cluster.Reader{Access: s.Access(), Version: kafka.VersionOrDefault(k.Version).In(kafka.Mode(k.Mode)), Restricted: s.IsClient()}
+	read, errs := parallel.First(slices.Sorted(maps.Values(brokers)), func(address string) (cluster.View, error) {
+		return timeout.Bounded(ctx, func() (cluster.View, error) {
+			b := sarama.NewBroker(address)
+			defer b.Close()
+			return reader.Read(ctx, b, view, parts)
+		})
+	})
+	if errs != nil {
+		return view, errors.Join(errs...)
 	}
-	return errors.Join(errs...)
+	return read, nil
 }
 
 // RequireFeature returns an error if the cluster's Kafka version lacks f. In that case, the operation requires
@@ -126,7 +131,7 @@ func (s *Session) Admin(ctx context.Context) (*cluster.Admin, error) {
 		return b.GetMetadata(broker.MetadataWithoutTopics(s.Config().Version))
 	})
 	if len(responses) == 0 {
-		return nil, &cluster.UnreachableError{Addresses: s.Cluster.Bootstrap(), Err: errors.Join(slices.Collect(maps.Values(failed))...)}
+		return nil, &cluster.UnreachableError{Addresses: s.Bootstrap(), Err: errors.Join(slices.Collect(maps.Values(failed))...)}
 	}
 	var alive []string
 	for _, id := range slices.Sorted(maps.Keys(responses)) {

@@ -99,7 +99,7 @@ type quorumResponse struct {
 // active controller is cut off, they keep forwarding to it until their request times out, long after
 // the election. Controllers are not enough either, because a firewall may hide their listener.
 func (s *Session) Quorum(ctx context.Context) QuorumStatus {
-	if !s.IsKRaft() {
+	if !s.IsKRaft() || s.IsClient() {
 		return QuorumStatus{}
 	}
 	ctx, cancel := timeout.Limit(ctx, queryTimeout+time.Second) // the search may use all of its own time

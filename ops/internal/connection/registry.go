@@ -23,7 +23,7 @@ func (s *Session) KafkaAdmin(version kafka.Version) (*cluster.Admin, error) {
 	if r := s.Registry(); r != nil {
 		old = r
 	}
-	return s.newAdmin(s.Cluster.Bootstrap(), version, old)
+	return s.newAdmin(s.Bootstrap(), version, old)
 }
 
 func (s *Session) newAdmin(bootstrap []string, version kafka.Version, old cluster.Registry) (*cluster.Admin, error) {
@@ -31,6 +31,9 @@ func (s *Session) newAdmin(bootstrap []string, version kafka.Version, old cluste
 	admin, err := cluster.NewAdmin(bootstrap, version.In(kafka.Mode(k.Mode)), s, old)
 	if err != nil {
 		return nil, err
+	}
+	if s.IsClient() {
+		admin.Restrict()
 	}
 	for _, m := range s.Cluster.Machines {
 		if _, broker := k.Brokers[m.Name]; broker || k.Controllers.Has(m.Name) {

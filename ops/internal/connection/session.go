@@ -73,6 +73,8 @@ type Session struct {
 	tls             *tls.Config // verifies broker certificates; nil if brokers have none
 	// login authenticates to brokers that require it. Its Dialer field is unset.
 	login login.Dialer
+	// identity is set by OpenClient, and replaces tls and login.
+	identity *login.Identity
 
 	mu       sync.Mutex
 	attempts map[string]*attempt

@@ -25,7 +25,13 @@ func selectsCluster(command string) bool {
 
 // renderCommands rewrites the commands in a message so that they can be run as printed, and act on the same cluster.
 func renderCommands(a *app.App, text string) string {
+	if a.IsClient() {
+		text = markStackCommands(text)
+	}
 	return hint.Render(text, func(c hint.Command) string {
+		if a.IsClient() { // outside a checkout
+			return "ops " + withTarget(a, c)
+		}
 		if strings.HasPrefix(string(c), "repair") && a.SelectsClusterResource() { // only the program has its configuration
 			c = "up"
 		}
@@ -44,6 +50,9 @@ func withTarget(a *app.App, c hint.Command) string {
 		flags = words[:i]
 	}
 	needed := slices.Contains(clusterCommands, words[0]) || a.Inventory == "" && slices.Contains(stackCommands, words[0])
+	if a.IsClient() {
+		needed = worksAsClient(words) && !slices.Contains(flags, "--client-config") && !slices.Contains(flags, "--bootstrap-server")
+	}
 	option := ""
 	if needed && !slices.Contains(flags, "--stack") {
 		option = a.StackOption()

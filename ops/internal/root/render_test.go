@@ -92,3 +92,19 @@ func TestExpandCommands_ClassifiesEveryCommand(t *testing.T) {
 		}
 	}
 }
+
+func TestExpandCommands_ClientConfig(t *testing.T) {
+	a := &app.App{Console: app.NewConsole(nil, io.Discard, io.Discard)}
+	New(a)
+	a.Stack, a.Client = "prod", app.Client{Config: "my app.properties", Bootstrap: "a:9092"}
+	for text, want := range map[string]string{
+		"run `ops group describe g`":         "run ops group describe --client-config 'my app.properties' --bootstrap-server a:9092 g",
+		"see `ops status`":                   "see `ops status` (requires the stack)",
+		"run `ops topic elect t`, then wait": "run `ops topic elect t` (requires the stack), then wait",
+		"run `ops version`":                  "run ops version",
+	} {
+		if got := a.ExpandCommands(text); got != want || a.ExpandCommands(got) != got {
+			t.Errorf("%q: got %q, then %q; want %q", text, got, a.ExpandCommands(got), want)
+		}
+	}
+}

@@ -2,6 +2,7 @@
 package root
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -71,7 +72,7 @@ Exit codes:
 				return fmt.Errorf("invalid value for --slow or %s: %w", timeout.Variable, err)
 			}
 			c.SetContext(timeout.With(c.Context(), factor))
-			if err := checkClusterFlag(a, c); err != nil {
+			if err := cmp.Or(selectClient(a, c), checkClusterFlag(a, c)); err != nil {
 				return err
 			}
 			a.CommandStarted, a.Args = true, commandFirst(a.Args, strings.Fields(c.CommandPath())[1:])
@@ -86,6 +87,7 @@ Exit codes:
 	root.PersistentFlags().StringVar(&a.Inventory, "inventory", "",
 		"use an inventory `file` exported by ops inventory instead of a stack; supported by commands that only need the machines and Kafka")
 	app.Selects(root.PersistentFlags(), "inventory", "cluster")
+	addClientFlags(root, a)
 	root.PersistentFlags().StringVar(&a.Via, "via", "", "tunnel broker and ZooKeeper connections over SSH through this machine")
 	_ = root.RegisterFlagCompletionFunc("via", a.CompleteMachine)
 	_ = root.RegisterFlagCompletionFunc("stack", func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {

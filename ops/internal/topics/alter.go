@@ -64,6 +64,16 @@ func alter(t *kafka.Topic, partitions int32, change config.Change) {
 }
 
 func (a commands) alterTopic(ctx context.Context, s *connection.Session, k *app.Consent, name string, partitions int32, settings config.Change) error {
+	needs := []string{"DescribeConfigs"}
+	if len(settings.Names()) > 0 {
+		needs = []string{"AlterConfigs"} // implies the former
+	}
+	if partitions > 0 {
+		needs = append(needs, "Alter")
+	}
+	if err := s.RequireOnTopic(ctx, name, needs...); err != nil {
+		return err
+	}
 	admin, err := s.Admin(ctx)
 	if err != nil {
 		return err
@@ -72,6 +82,7 @@ func (a commands) alterTopic(ctx context.Context, s *connection.Session, k *app.
 	current, err := admin.Describe(ctx, name)
 	if errors.Is(err, kafka.ErrNoTopic) {
 		v, _ := admin.View(ctx) // without a view, the error suggests no similar name
+		v.Partial = false       // the topic is not hidden
 		return v.NoTopic(name)
 	}
 	if err != nil {

@@ -1,6 +1,7 @@
 package topics
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -44,22 +45,30 @@ value is set, so that the topic accepts writes while one broker is down. To over
 	c.Flags().StringToStringVar(&want.Config, "config", nil, "topic settings as `name=value` pairs")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		want.Name = args[0]
-		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *connection.Session) error {
-			brokers, version := 0, kafka.DefaultVersion
-			if s.Cluster.Kafka != nil {
-				brokers, version = len(s.Cluster.Kafka.Brokers), s.Cluster.Kafka.Version
+		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *connection.Session) (err error) {
+			known, view := *s.Cluster.Kafka, cluster.View{}
+			brokers := len(known.Brokers)
+			if s.IsClient() {
+				if view, err = s.View(ctx); err != nil {
+					return err
+				}
+				if brokers = knownBrokers(view); replicas == 0 && brokers < 3 {
+					a.Console.Warn("found only " + phrase.Count(brokers, "broker") + "; if others are down, set --replication-factor")
+				}
 			}
-			want.ReplicationFactor = int16(replicas)
-			if replicas == 0 {
-				want.ReplicationFactor = int16(min(3, brokers))
-			}
-			if problems := kafka.ValidateTopic(want, brokers, version); len(problems) > 0 {
+			want.ReplicationFactor = int16(cmp.Or(replicas, min(3, brokers)))
+			if problems := kafka.ValidateTopic(want, brokers, known.Version); len(problems) > 0 {
 				return exit.Usage(problems.Err())
 			}
 			if err := internaltopic.CheckCreate(want.Name, want.Partitions, want.Config); err != nil {
 				return exit.Usage(err)
 			}
-			return a.createTopic(ctx, s, k, writable(want, s.Cluster))
+			if s.IsClient() {
+				if known.MinInsyncReplicas, err = a.inheritedMinISR(ctx, s, view, want); err != nil {
+					return err
+				}
+			}
+			return a.createTopic(ctx, s, k, writable(want, inventory.Cluster{Kafka: &known}))
 		})
 	}
 	return c
@@ -72,7 +81,7 @@ func (a commands) createTopic(ctx context.Context, s *connection.Session, k *app
 	}
 	defer admin.Close()
 	if _, err := admin.Describe(ctx, want.Name); err == nil {
-		return hint.Wrap(fmt.Errorf("topic %s already exists", want.Name), "to inspect it, run `ops topic describe %s`", want.Name)
+		return topicExists(want.Name)
 	} else if !errors.Is(err, kafka.ErrNoTopic) {
 		return err
 	}
@@ -88,6 +97,10 @@ func (a commands) createTopic(ctx context.Context, s *connection.Session, k *app
 		}
 		return a.topicReady(ctx, admin, want, "created")
 	})
+}
+
+func topicExists(name string) error {
+	return hint.Wrap(fmt.Errorf("topic %s already exists", name), "to inspect it, run `ops topic describe %s`", name)
 }
 
 // writable returns t with a min.insync.replicas that still allows writes while one broker is down, unless t

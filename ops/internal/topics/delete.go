@@ -45,13 +45,19 @@ func (a commands) deleteTopicCommand() *cobra.Command {
 }
 
 func (a commands) deleteTopic(ctx context.Context, s *connection.Session, k *app.Consent, name string) error {
+	if err := s.RequireOnTopic(ctx, name, "Delete"); err != nil { // the deletion starts by unsetting the topic's retention
+		return err
+	}
 	d, err := topic.Describe(ctx, s, name)
 	if err != nil {
 		return err
 	}
 	records, bytes := d.Total()
-	fmt.Fprintf(a.Console.Out, "delete topic %s: %s, %s, %s across all replicas\n", name,
-		phrase.Count(len(d.Partitions), "partition"), phrase.Count(int(records), "offset"), table.Bytes(bytes))
+	size := "size unknown"
+	if bytes >= 0 {
+		size = table.Bytes(bytes) + " across all replicas"
+	}
+	fmt.Fprintf(a.Console.Out, "delete topic %s: %s, %s, %s\n", name, phrase.Count(len(d.Partitions), "partition"), phrase.Count(int(records), "offset"), size)
 	for _, j := range jobsOf(s.Cluster, name) {
 		a.Console.Warn(fmt.Sprintf("job %s on %s uses this topic", j.Name, j.Machine))
 	}

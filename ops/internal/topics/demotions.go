@@ -83,6 +83,9 @@ func (a commands) offerDemotions(ctx context.Context, admin *cluster.Admin, view
 // enforceAfterChange enforces any demotions after a topic has got new partitions. Without any, it reads only that topic.
 func (a commands) enforceAfterChange(ctx context.Context, admin *cluster.Admin, topic string) error {
 	if view, _ := admin.TopicView(ctx, topic); len(view.Demotions) == 0 {
+		if !view.Knows(cluster.Demotions) && len(view.Brokers) > 1 {
+			a.Console.Note("cannot check whether a broker in maintenance leads the new partitions; that requires DescribeConfigs on the cluster")
+		}
 		return nil
 	}
 	view, err := admin.View(ctx)

@@ -31,7 +31,11 @@ func (a commands) changeSettings(ctx context.Context, k *app.Consent, what strin
 			}
 		}
 		if refused {
-			return hint.Wrap(errors.New("no changes were made: the change expires records, and requireConfirmation is set"),
+			reason := "requireConfirmation is set"
+			if a.IsClient() {
+				reason = "the stack may set requireConfirmation"
+			}
+			return hint.Wrap(errors.New("no changes were made: the change expires records, and "+reason),
 				"choose settings that keep the records, or add --yes-delete-data to let them expire")
 		}
 		return err

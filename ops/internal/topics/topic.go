@@ -2,6 +2,7 @@ package topics
 
 import (
 	"context"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -28,6 +29,7 @@ func (a commands) listTopicsCommand() *cobra.Command {
 	c.Flags().BoolVar(&internal, "internal", false, "include Kafka's internal topics")
 	return app.Query(a.App, c, topic.WriteList, func(ctx context.Context, s *connection.Session, _ []string) (topic.List, []string, error) {
 		list, err := topic.ListAll(ctx, s, internal)
+		a.noteUnknown(list.Unknown)
 		return list, list.Problems, err
 	})
 }
@@ -40,6 +42,13 @@ func (a commands) describeTopicCommand() *cobra.Command {
 	}
 	return app.Query(a.App, c, topic.Write, func(ctx context.Context, s *connection.Session, args []string) (topic.Description, []string, error) {
 		d, err := topic.Describe(ctx, s, args[0])
+		a.noteUnknown(d.Unknown)
 		return d, d.Problems, err
 	})
+}
+
+func (a commands) noteUnknown(unknown []string) {
+	if len(unknown) > 0 {
+		a.Console.Note("not shown: " + strings.Join(unknown, "; "))
+	}
 }

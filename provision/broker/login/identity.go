@@ -31,8 +31,7 @@ type Identity struct {
 	Password broker.Login
 }
 
-// newIdentity builds an Identity from Java client settings. files holds the contents of the files that they
-// reference, by path. Errors never include file contents, which may hold private keys.
+// newIdentity is like [NewIdentity], but first resolves the references to weir's secrets files.
 func newIdentity(settings, files map[string]string) (id Identity, err error) {
 	for key, value := range settings {
 		if reference := kafka.SecretReference.FindStringSubmatch(value); reference != nil {
@@ -43,6 +42,12 @@ func newIdentity(settings, files map[string]string) (id Identity, err error) {
 			settings[key] = secrets[reference[2]]
 		}
 	}
+	return NewIdentity(settings, files)
+}
+
+// NewIdentity builds an Identity from Java client settings. files holds the contents of the files that they
+// reference, by path. Errors never include file contents, which may hold private keys.
+func NewIdentity(settings, files map[string]string) (id Identity, err error) {
 	protocol := settings["security.protocol"] // unset in a broker's server.properties, which implies weir's mTLS listener
 	id.Plain = protocol != "" && !strings.HasSuffix(protocol, kafka.SSL)
 	if strings.HasPrefix(protocol, "SASL_") {

@@ -42,6 +42,7 @@ type Admin struct {
 	// controllers, if set, lists controller addresses to query instead of the brokers; see ForControllers.
 	controllers []string
 	machines    Machines
+	restricted  bool // see Restrict
 
 	// These coalesce concurrent calls into one request.
 	views        batch[struct{}, View]

@@ -107,15 +107,22 @@ func DemotionsOf(records map[string]string) []Demotion {
 	return all
 }
 
-// InMaintenance reports whether an operator has demoted a broker.
-func (v View) InMaintenance(id int32) bool { _, is := v.Demotion(id, Maintenance); return is }
+// InMaintenance reports whether an operator has demoted a broker. Like [View.Demoted], it is true if that is unknown.
+func (v View) InMaintenance(id int32) bool {
+	_, is := v.Demotion(id, Maintenance)
+	return is || !v.Knows(Demotions)
+}
 
-// Drained reports whether a broker is in maintenance and has been drained.
-func (v View) Drained(id int32) bool { d, _ := v.Demotion(id, Maintenance); return d.Drained }
+// Drained reports whether a broker is in maintenance and has been drained. Like [View.Demoted], it is true if that is unknown.
+func (v View) Drained(id int32) bool {
+	d, _ := v.Demotion(id, Maintenance)
+	return d.Drained || !v.Knows(Demotions)
+}
 
-// Demoted reports whether a broker has a demotion of any kind.
+// Demoted reports whether a broker has a demotion of any kind. If the demotions are unknown, it is true for every broker, so
+// that a caller that does not check [View.Knows] gives no leadership to a demoted one.
 func (v View) Demoted(id int32) bool {
-	return slices.ContainsFunc(v.Demotions, func(d Demotion) bool { return d.Broker == id })
+	return !v.Knows(Demotions) || slices.ContainsFunc(v.Demotions, func(d Demotion) bool { return d.Broker == id })
 }
 
 // Demotion returns a broker's demotion of the given kind, if it has one.
@@ -138,15 +145,6 @@ func (v View) SplitDemoted(brokers []int32) (others, demoted []int32) {
 		}
 	}
 	return others, demoted
-}
-
-// ReadDemotions returns the demotions that a broker knows of, for a view that does not come from an [Admin].
-func ReadDemotions(b *sarama.Broker) ([]Demotion, error) {
-	results, err := broker.Settings(b, broker.ConfigQuery{Subject: broker.AllBrokers()})
-	if err != nil {
-		return nil, err
-	}
-	return DemotionsOf(results[0].Records), results[0].Err
 }
 
 // RecordDemotion stores a demotion. It changes no leader, and the brokers learn of it asynchronously.

@@ -6,13 +6,11 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"sync"
 
 	"github.com/IBM/sarama"
 
 	"weir/provision/broker"
-	"weir/provision/kafka"
 )
 
 // View returns the state of the whole cluster. It queries the controller, which has the freshest metadata, and
@@ -49,17 +47,15 @@ func (a *Admin) view(ctx context.Context) (View, error) {
 // completeView adds the state that is missing from a broker's metadata response.
 func (a *Admin) completeView(ctx context.Context, b *sarama.Broker, resp *sarama.MetadataResponse, withQuorum bool) (View, error) {
 	v := ViewOf(resp)
+	v.Partial = a.restricted
 	err := v.Err()
-	if err == nil && withQuorum {
+	if err == nil && withQuorum && !a.restricted {
 		err = a.fetchQuorum(ctx, b.Addr(), &v)
 	}
-	if err == nil {
-		err = v.readSettings(b, a.version)
+	if err != nil {
+		return v, err
 	}
-	if err == nil && a.version.UsesKRaft() {
-		err = v.AskEligible(ctx, a.access, b.Addr())
-	}
-	return v, err
+	return a.reader().Read(ctx, b, v, allParts)
 }
 
 // metadata returns the first usable metadata response and the broker that sent it. It skips brokers that are
@@ -79,7 +75,7 @@ func (a *Admin) metadata(client sarama.Client, admin sarama.ClusterAdmin) (*sara
 		if err == nil {
 			err = checkMetadataLoaded(b, admin, resp)
 		}
-		if err == nil {
+		if err == nil || a.tolerates(err) {
 			return b, resp, nil
 		}
 		errs = append(errs, fmt.Errorf("broker %d at %s: %w", b.ID(), b.Addr(), err))
@@ -142,10 +138,10 @@ func refresh(client sarama.Client) error {
 	return err
 }
 
-// ViewOf builds a View from a metadata response. The response does not include min.insync.replicas, so it is
-// assumed to be 1; use [Admin.View] if it matters. Unless [View.Err] is nil, partitions may be missing.
+// ViewOf builds a View from a metadata response. Every [Part] is unknown until a [Reader] has read it.
+// Unless [View.Err] is nil, partitions may be missing.
 func ViewOf(m *sarama.MetadataResponse) View {
-	v := View{Controller: m.ControllerID, Brokers: map[int32]string{}, Topics: map[string]Topic{}}
+	v := View{Controller: m.ControllerID, Brokers: map[int32]string{}, Topics: map[string]Topic{}, unknown: allParts}
 	if m.ClusterID != nil {
 		v.ClusterID = *m.ClusterID
 	}
@@ -168,42 +164,6 @@ func ViewOf(m *sarama.MetadataResponse) View {
 	}
 	v.Sort()
 	return v
-}
-
-// readSettings fetches the demotions, and min.insync.replicas and the throttled followers of all topics, in one request. A
-// principal that may not describe the brokers' settings sees no demotions.
-func (v *View) readSettings(b *sarama.Broker, version kafka.Version) error {
-	queries := []broker.ConfigQuery{{Subject: broker.AllBrokers()}}
-	for _, topic := range v.TopicNames() {
-		queries = append(queries, broker.ConfigQuery{Subject: broker.Topic(topic), Names: []string{kafka.MinISRKey, broker.FollowerReplicas}})
-	}
-	results, err := broker.Settings(b, queries...)
-	if err != nil {
-		return err
-	}
-	v.Demotions = DemotionsOf(results[0].Records)
-	minISR := map[string]int{}
-	for _, a := range results[1:] {
-		if a.Err != nil {
-			return a.Err
-		}
-		topic := v.Topics[a.Subject.Name]
-		topic.ThrottledFollowers = a.Overrides()[broker.FollowerReplicas]
-		v.Topics[a.Subject.Name] = topic
-		for _, c := range a.Settings {
-			if n, err := strconv.Atoi(c.Value); err == nil && c.Name == kafka.MinISRKey {
-				minISR[a.Subject.Name] = n
-			}
-		}
-	}
-	for i, p := range v.Partitions {
-		n, ok := minISR[p.Topic]
-		if !ok {
-			return fmt.Errorf("topic %s: the cluster did not report %s", p.Topic, kafka.MinISRKey)
-		}
-		v.Partitions[i].MinISR = version.InSync(n, len(p.Replicas))
-	}
-	return nil
 }
 
 // PingBroker sends a metadata request directly to a broker's advertised listener. It returns an error if the

@@ -3,7 +3,6 @@ package cluster
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -77,7 +76,11 @@ func (v View) countRacks(brokers []int32) int {
 }
 
 // restricts reports whether Kafka's own assignment of new partitions could break the rule. Kafka knows only of cordons.
+// If the demotions are unknown, weir cannot do better than Kafka.
 func (v View) restricts(replicas int) bool {
+	if !v.Knows(Demotions) {
+		return false
+	}
 	return slices.ContainsFunc(v.Demotions, func(d Demotion) bool { return d.Drained }) || len(v.candidates(replicas)) < len(v.Assignable())
 }
 
@@ -112,11 +115,7 @@ func (a *Admin) viewForNewTopics(ctx context.Context, topics []kafka.Topic) (Vie
 			return v, err
 		}
 		resp.Topics = nil
-		v = ViewOf(resp)
-		if v.Demotions, err = ReadDemotions(b); errors.Is(err, sarama.ErrClusterAuthorizationFailed) { // as in any other view
-			err = nil
-		}
-		return v, err
+		return a.reader().Read(ctx, b, ViewOf(resp), Demotions)
 	})
 	if err != nil {
 		return v, err
@@ -134,6 +133,9 @@ func (a *Admin) viewForNewTopics(ctx context.Context, topics []kafka.Topic) (Vie
 // new partitions as an existing one lists, which includes those that it is about to lose. Call it after reading the replicas.
 func (a *Admin) checkNotMoving(ctx context.Context, topic string, partitions int) error {
 	moving, err := a.Reassigning(ctx)
+	if a.tolerates(err) {
+		return a.checkInSync(ctx, topic)
+	}
 	for id := range int32(partitions) {
 		p := Partition{Topic: topic, ID: id}
 		if _, found := slices.BinarySearch(moving, p.String()); found {
@@ -144,11 +146,22 @@ func (a *Admin) checkNotMoving(ctx context.Context, topic string, partitions int
 	return err
 }
 
+// checkInSync rules out a reassignment without listing them: a partition moves only until its new replicas are in sync.
+func (a *Admin) checkInSync(ctx context.Context, topic string) error {
+	v, err := a.TopicView(ctx, topic)
+	if lagging := v.With(Partition.UnderReplicated); len(lagging) > 0 {
+		return hint.Wrap(fmt.Errorf("cannot add partitions to topic %s: %s is under-replicated, and ruling out a reassignment requires the permission Describe on the cluster", topic, lagging[0]),
+			"run the command again once `ops topic describe %s` shows all replicas in sync", topic)
+	}
+	return err
+}
+
 // assignNewPartitions returns the replica assignment for more partitions of a topic. Kafka's default assignment continues from the
-// first partition, which can leave a broker with none. The result is nil if too few brokers are running and Kafka may choose.
+// first partition, which can leave a broker with none. The result is nil if Kafka may choose, because too few brokers are
+// running or the demotions are unknown.
 func (v View) assignNewPartitions(topic string, partitions int, kraft bool) ([][]int32, error) {
 	existing := v.Of(topic)
-	if len(existing) == 0 {
+	if len(existing) == 0 || !v.Knows(Demotions) {
 		return nil, nil
 	}
 	factor := len(existing[0].Replicas) // as Kafka requires

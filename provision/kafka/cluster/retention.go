@@ -16,12 +16,12 @@ type SettingSources struct {
 	PerBroker, ClusterWide, File map[string]string
 }
 
-func settingSources(b *sarama.Broker, id int32, names []string) (SettingSources, error) {
+func settingSources(b *sarama.Broker, of broker.Subject, names []string) (SettingSources, error) {
 	s := SettingSources{map[string]string{}, map[string]string{}, map[string]string{}}
 	bySource := map[sarama.ConfigSource]map[string]string{
 		sarama.SourceDynamicBroker: s.PerBroker, sarama.SourceDynamicDefaultBroker: s.ClusterWide, sarama.SourceStaticBroker: s.File,
 	}
-	entries, err := broker.SettingsOf(b, broker.OneBroker(id), names...)
+	entries, err := broker.SettingsOf(b, of, names...)
 	for _, e := range entries {
 		for _, synonym := range e.Synonyms {
 			if settings, ok := bySource[synonym.Source]; ok && !leftover.IsHold(synonym.ConfigName, synonym.ConfigValue) {
@@ -39,7 +39,7 @@ func (a *Admin) SettingSources(ctx context.Context, id int32, names []string) (S
 		if err != nil {
 			return SettingSources{}, err
 		}
-		return settingSources(b, id, names)
+		return settingSources(b, broker.OneBroker(id), names)
 	})
 }
 
@@ -48,7 +48,13 @@ func (a *Admin) AllSettingSources(ctx context.Context, v View, names []string) m
 	if a.registry != nil {
 		return map[int32]SettingSources{}
 	}
-	all, _ := broker.QueryAll(ctx, a.access.Config(ctx), v.Brokers, func(id int32, b *sarama.Broker) (SettingSources, error) { return settingSources(b, id, names) })
+	all, _ := broker.QueryAll(ctx, a.access.Config(ctx), v.Brokers, func(id int32, b *sarama.Broker) (SettingSources, error) {
+		sources, err := settingSources(b, broker.OneBroker(id), names)
+		if a.tolerates(err) && len(v.Partitions) > 0 { // the synonyms of a topic's settings include the broker settings that it inherits
+			return settingSources(b, broker.Topic(v.Partitions[0].Topic), nil)
+		}
+		return sources, err
+	})
 	return all
 }
 

@@ -32,13 +32,17 @@ type View struct {
 	Cordons map[int32]broker.Cordon `json:"-"`
 	// NearlyFull holds the brokers that have a log directory without room for replicas, after [View.MarkNearlyFull].
 	NearlyFull map[int32]bool `json:"-"`
-	// Demotions lists the demoted brokers. Every view from an [Admin] that reaches the brokers has them; for others, see
-	// [ReadDemotions].
+	// Demotions lists the demoted brokers. It is also empty if they are unknown; see [View.Knows].
 	Demotions []Demotion `json:"-"`
 	// Topics describes the topics of a metadata response, by name. It is nil in a view from ZooKeeper.
 	Topics map[string]Topic `json:"-"`
 	// Partitions lists the partitions of all topics, including internal ones, sorted by topic and ID.
 	Partitions []Partition `json:"partitions"`
+	// Partial is true if topics may be missing, because Kafka omits those that the principal may not describe.
+	Partial bool `json:"-"`
+
+	// unknown holds the parts that were not read, or that the principal may not read.
+	unknown Part
 }
 
 // Topic is the metadata of a topic, without its partitions.
@@ -47,7 +51,7 @@ type Topic struct {
 	Internal bool
 	// Err is set if the broker could not describe the topic.
 	Err error
-	// ThrottledFollowers is the topic's [broker.FollowerReplicas]. Only [Admin.View] reads it.
+	// ThrottledFollowers is the topic's [broker.FollowerReplicas]. It belongs to [TopicSettings].
 	ThrottledFollowers string
 }
 
@@ -155,6 +159,9 @@ func (v View) CheckReplicas(broker int32, subject string) health.Findings {
 // canRoll. block lists the reasons against stopping it. A partition that needs all of its replicas in sync
 // produces only a warning, because it would otherwise block forever.
 func (v View) CanStop(broker int32) (warn, block health.Findings) {
+	if !v.Knows(TopicSettings) {
+		block.Add("topics", "a known "+kafka.MinISRKey, "not read")
+	}
 	for _, p := range v.Partitions {
 		if !slices.Contains(p.Replicas, broker) {
 			continue
@@ -178,6 +185,9 @@ func (v View) CanStop(broker int32) (warn, block health.Findings) {
 // NoTopic returns the error for a topic that does not exist. It suggests an existing topic
 // with a similar name.
 func (v View) NoTopic(name string) error {
+	if v.Partial {
+		return fmt.Errorf("topic %s: %w, or the permission Describe on it is missing; list the visible topics with `ops topic list`", name, kafka.ErrNoTopic)
+	}
 	if near := problem.Nearest(name, v.TopicNames()); near != "" {
 		return fmt.Errorf("topic %s: %w; did you mean %s?", name, kafka.ErrNoTopic, near)
 	}
@@ -277,7 +287,8 @@ type Partition struct {
 	// in KRaft mode, for a partition with fewer than MinISR in-sync replicas; see [Partition.Electable].
 	ELR          []int32 `json:"elr,omitempty"`
 	LastKnownELR []int32 `json:"lastKnownElr,omitempty"`
-	// MinISR is the number of in-sync replicas that an acks=all write requires; see [kafka.Version.InSync].
+	// MinISR is the number of in-sync replicas that an acks=all write requires; see [kafka.Version.InSync]. If it is
+	// unknown, it has its lower bound, 1.
 	MinISR int `json:"minIsr"`
 }
 

@@ -40,8 +40,9 @@ type SecuredBroker struct {
 // startTimeout allows for a slow JVM startup on a busy host.
 const startTimeout = 2 * time.Minute
 
-// StartSecured starts a secured broker that is stopped when the test ends. Go and Java must be installed.
-func StartSecured(t *testing.T) SecuredBroker {
+// StartSecured starts a secured broker that is stopped when the test ends. settings are additional lines of its
+// server.properties. Go and Java must be installed.
+func StartSecured(t *testing.T, settings ...string) SecuredBroker {
 	t.Helper()
 	dir, ports, software := t.TempDir(), [4]int{child.Port(t), child.Port(t), child.Port(t), child.Port(t)}, Software(t, "4.4.0")
 	ca, err := certificate.NewCA("test", time.Now())
@@ -77,7 +78,7 @@ listener.name.clients.ssl.client.auth=required
 listener.name.passwords.sasl.enabled.mechanisms=SCRAM-SHA-512,SCRAM-SHA-256
 listener.name.passwords.scram-sha-512.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;
 listener.name.passwords.scram-sha-256.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;
-`, ports[0], ports[1], ports[2], dir, ports[3]))
+`, ports[0], ports[1], ports[2], dir, ports[3])+strings.Join(settings, "\n"))
 	java := []string{"-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", software + "/libs/*"}
 	run(t, "java", append(java, "kafka.tools.StorageTool", "format", "--config", dir+"/server.properties", "--cluster-id", "d2VpciBjbG9zZWQgdGVzdA")...)
 	broker := func() (stop func()) {

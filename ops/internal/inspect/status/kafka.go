@@ -150,9 +150,9 @@ func Brokers(ctx context.Context, s *connection.Session) (*Kafka, []Topic) {
 	}
 	ctx, cancel := timeout.Limit(ctx, brokerTimeout)
 	defer cancel()
-	electableKnown := s.ReadEligible(ctx, &view) == nil
+	view, _ = s.Read(ctx, view, cluster.EligibleLeaders, view.Brokers) // a failure leaves them unknown
 	k.readDemotions(ctx, s, view)
-	return k, markNeedsAllReplicas(s.Cluster, topicsOf(s.Cluster.Topics, view, electableKnown))
+	return k, markNeedsAllReplicas(s.Cluster, topicsOf(s.Cluster.Topics, view, view.Knows(cluster.EligibleLeaders)))
 }
 
 // resolveController corrects the controller ID if the brokers disagree, as they do after an interrupted

@@ -66,7 +66,7 @@ func (c *checker) placeProbeTopic(ctx context.Context) {
 	if len(moves) == 0 {
 		return
 	}
-	if demoted, _ := c.Demotions(ctx, metadata.Brokers); len(demoted) > 0 { // the moves would undo a demotion
+	if demoted, err := c.Demotions(ctx, metadata.Brokers); err != nil || len(demoted) > 0 { // the moves could undo a demotion
 		return
 	}
 	if rejected, err := c.Reassign(ctx, moves); err != nil || rejected.Err() != nil {

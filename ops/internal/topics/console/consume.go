@@ -14,6 +14,7 @@ import (
 
 	"weir/ops/internal/connection"
 	"weir/ops/internal/topics/records"
+	"weir/provision/kafka/access"
 	"weir/provision/phrase"
 	"weir/provision/timeout"
 )
@@ -64,6 +65,9 @@ type reader struct {
 // Consume writes records to out as lines until it has read the requested records. If it cannot, the error
 // describes the missing ones. Without Count or ToEnd, it continues until ctx is done, which is not an error.
 func Consume(ctx context.Context, s *connection.Session, r ConsumeOptions, out io.Writer) (read int, err error) {
+	if err := s.RequireOnTopic(ctx, r.Topic, access.Read); err != nil {
+		return 0, err
+	}
 	client, err := s.Client(ctx)
 	if err != nil {
 		return 0, err

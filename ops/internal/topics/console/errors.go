@@ -32,6 +32,9 @@ func (w *writer) refused(failed *sarama.ProducerError) error {
 
 // tooLarge returns the error for an oversized record, with a hint on raising the topic's limit.
 func (w *writer) tooLarge(line, size int) error {
+	if w.limitDenied {
+		return fmt.Errorf("line %d: the record is %d bytes, and the topic's limit is unknown: %w", line, size, connection.MissingPermission("topic "+w.Topic, "DescribeConfigs"))
+	}
 	const step = 1 << 20
 	need := (size/step + 1) * step
 	help := fmt.Sprintf("run `ops topic alter %s --config max.message.bytes=%d`", w.Topic, need)

@@ -17,6 +17,7 @@ import (
 	"weir/ops/internal/topics/config"
 	"weir/provision/hint"
 	"weir/provision/kafka"
+	"weir/provision/kafka/access"
 	"weir/provision/problem"
 	"weir/provision/timeout"
 )
@@ -66,7 +67,9 @@ type writer struct {
 	// limit, is managed in the stack file.
 	limit    int
 	declared bool
-	inFlight flight
+	// limitDenied is true if limit is only the default, because the client may not read the topic's settings.
+	limitDenied bool
+	inFlight    flight
 	Written
 	// err is the first error, which stops the run.
 	err error
@@ -84,12 +87,16 @@ func noTopic(client sarama.Client, name string) error {
 // Produce writes each line of in as a record with acks=all. At the first record that fails or cannot be parsed,
 // it stops reading and waits for the earlier records.
 func Produce(ctx context.Context, s *connection.Session, w ProduceOptions, in io.Reader) (Written, error) {
+	if err := s.RequireOnTopic(ctx, w.Topic, access.Write); err != nil {
+		return Written{}, err
+	}
 	config := s.Config()
 	config.Producer.Idempotent = s.RequireFeature(kafka.Transactions) == nil
 	config.Net.MaxOpenRequests = 1
 	config.Producer.Retry.Max, config.Producer.Retry.Backoff = retries, retryPause
 	config.Producer.Partitioner = w.partitioner
-	config.Producer.MaxMessageBytes = batchLimit(ctx, s, w.Topic)
+	limit, limitErr := batchLimit(ctx, s, w.Topic)
+	config.Producer.MaxMessageBytes = limit
 	admin, err := s.Client(ctx)
 	if err != nil {
 		return Written{}, err
@@ -105,12 +112,12 @@ func Produce(ctx context.Context, s *connection.Session, w ProduceOptions, in io
 		return Written{}, fmt.Errorf("topic %s has no partition %d (partition count: %d)", w.Topic, *w.Partition, len(partitions))
 	}
 	producer, err := timeout.Bounded(ctx, func() (sarama.AsyncProducer, error) {
-		return sarama.NewAsyncProducer(s.Cluster.Bootstrap(), config)
+		return sarama.NewAsyncProducer(s.Bootstrap(), config)
 	})
 	if err != nil {
 		return Written{}, err
 	}
-	run := &writer{ProduceOptions: w, producer: producer, limit: config.Producer.MaxMessageBytes, declared: declares(s, w.Topic)}
+	run := &writer{ProduceOptions: w, producer: producer, limit: limit, limitDenied: connection.IsDenied(limitErr), declared: declares(s, w.Topic)}
 	run.loop(ctx, w.Format.lines(ctx, in))
 	if late, ok := errors.AsType[*lateError](run.err); ok && ctx.Err() == nil {
 		late.why = diagnoseTopic(ctx, s, w.Topic)
@@ -119,19 +126,19 @@ func Produce(ctx context.Context, s *connection.Session, w ProduceOptions, in io
 }
 
 // batchLimit returns the topic's maximum batch size, which is also its maximum record size. The topic or broker
-// config may raise it above the default. sarama fills batches up to this size.
-func batchLimit(ctx context.Context, s *connection.Session, name string) int {
+// config may raise it above the default. sarama fills batches up to this size. With an error, it returns the default.
+func batchLimit(ctx context.Context, s *connection.Session, name string) (int, error) {
 	const key = "max.message.bytes"
 	fallback := sarama.NewConfig().Producer.MaxMessageBytes
 	found, err := config.Get(ctx, s, config.Subject{Topic: true, Name: name}, key)
 	if err != nil {
-		return fallback // the broker then rejects oversized records, which is reported
+		return fallback, err // the broker then rejects oversized records, which is reported
 	}
 	n, err := strconv.Atoi(found[0].Value)
 	if err != nil || n < 1 {
-		return fallback
+		return fallback, err
 	}
-	return min(n, lineLimit)
+	return min(n, lineLimit), nil
 }
 
 // loop sends records and counts acknowledgements until the input is exhausted and nothing is in flight, or

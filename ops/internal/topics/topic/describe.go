@@ -24,10 +24,11 @@ import (
 
 // Description describes one topic in detail. Its JSON form is stable: fields are only ever added.
 type Description struct {
-	Name              string `json:"name"`
-	Internal          bool   `json:"internal"`
-	Declared          bool   `json:"declared"`
-	ReplicationFactor int    `json:"replicationFactor"`
+	Name     string `json:"name"`
+	Internal bool   `json:"internal"`
+	// Declared is true if the stack file declares the topic. It is null with --client-config.
+	Declared          *bool `json:"declared"`
+	ReplicationFactor int   `json:"replicationFactor"`
 	// MaxReplicas is set if some partitions have more replicas than ReplicationFactor.
 	MaxReplicas int `json:"maxReplicas,omitempty"`
 	// Drift lists the differences from the topic's declaration in the stack file.
@@ -36,6 +37,8 @@ type Description struct {
 	// Config holds the topic's config overrides by name.
 	Config   map[string]string `json:"config"`
 	Problems []string          `json:"problems,omitempty"`
+	// Unknown lists the details that are unavailable with --client-config, and why.
+	Unknown []string `json:"unknown,omitempty"`
 }
 
 // State is the state of one partition.
@@ -50,7 +53,7 @@ type State struct {
 	// Earliest and Latest are the start and end offsets. They are -1 if the leader did not report them.
 	Earliest int64 `json:"earliest"`
 	Latest   int64 `json:"latest"`
-	// Bytes is the total size of the replicas on the brokers that responded.
+	// Bytes is the total size of the replicas on the brokers that responded, or -1 if the client may not read it.
 	Bytes int64 `json:"bytes"`
 }
 
@@ -62,14 +65,17 @@ func Describe(ctx context.Context, s *connection.Session, name string) (Descript
 	}
 	partitions := view.Of(name)
 	if len(partitions) == 0 {
-		return Description{}, view.NoTopic(name)
+		view.Partial = false // RequireOnTopic reports a hidden topic
+		return Description{}, cmp.Or(s.RequireOnTopic(ctx, name), view.NoTopic(name))
 	}
 	d := Description{Name: name, Internal: internaltopic.Reserved(name), MaxReplicas: cluster.MaxReplicas(partitions)}
-	sizes, sizeErrs := Sizes(ctx, s, view.Brokers)
+	sizes, sizeErrs, unknown := permittedSizes(ctx, s, view)
 	earliest, _ := Offsets(ctx, s, view, partitions, Earliest)
 	latest, failed := Offsets(ctx, s, view, partitions, Latest)
-	d.Problems = problems(s.Cluster, view, sizeErrs)
-	if d.Config, err = Config(ctx, s, view, name); err != nil {
+	d.Problems, d.Unknown = problems(s.Cluster, view, sizeErrs), unknown
+	if d.Config, err = Config(ctx, s, view, name); s.IsClient() && connection.IsDenied(err) {
+		d.Unknown = append(d.Unknown, "settings (requires DescribeConfigs on topic "+name+")")
+	} else if err != nil {
 		d.Problems = append(d.Problems, err.Error())
 	}
 	for _, p := range partitions {
@@ -84,7 +90,9 @@ func Describe(ctx context.Context, s *connection.Session, name string) (Descript
 			d.Problems = append(d.Problems, fmt.Sprintf("cannot fetch the offsets of %s: %v", p, failed[at]))
 		}
 	}
-	d.compare(s.Cluster.Topics)
+	if d.compare(s.Cluster.Topics); s.IsClient() {
+		d.Declared, d.Unknown = nil, append(d.Unknown, unknownDeclarations)
+	}
 	return d, nil
 }
 
@@ -102,10 +110,9 @@ func (d *Description) compare(declared []inventory.Topic) {
 		d.ReplicationFactor = min(d.ReplicationFactor, len(p.Replicas))
 	}
 	i := slices.IndexFunc(declared, func(t inventory.Topic) bool { return t.Name == d.Name })
-	if i < 0 {
+	if d.Declared = new(i >= 0); i < 0 {
 		return
 	}
-	d.Declared = true
 	want := kafka.Topic{Name: declared[i].Name, Partitions: declared[i].Partitions, ReplicationFactor: declared[i].ReplicationFactor, Config: declared[i].Config}
 	actual := kafka.Topic{Name: d.Name, Partitions: int32(len(d.Partitions)), ReplicationFactor: int16(d.ReplicationFactor), Config: d.Config}
 	if d.Config == nil {
@@ -140,9 +147,11 @@ func Write(w io.Writer, d Description, style table.Style) error {
 		out.WriteString(", with an unfinished restore (docs/backups.md#resume-a-restore)\n")
 	case d.Internal:
 		out.WriteString(", internal\n")
-	case d.Declared && len(d.Drift) == 0:
+	case d.Declared == nil:
+		out.WriteString("\n")
+	case *d.Declared && len(d.Drift) == 0:
 		out.WriteString(", matches the stack file\n")
-	case d.Declared:
+	case *d.Declared:
 		out.WriteString(", differs from the stack file\n")
 	default:
 		out.WriteString(", not declared in the stack file\n")
@@ -180,7 +189,7 @@ func states(partitions []State, style table.Style) *table.Table {
 		if p.Earliest < 0 || p.Latest < 0 {
 			offsets = "-"
 		}
-		add(strconv.Itoa(int(p.ID)), leader, IDs(p.Replicas), cmp.Or(IDs(p.ISR), "none"), offsets, table.Bytes(p.Bytes))
+		add(strconv.Itoa(int(p.ID)), leader, IDs(p.Replicas), cmp.Or(IDs(p.ISR), "none"), offsets, size(p.Bytes))
 	}
 	return t
 }

@@ -35,13 +35,13 @@ func Differences(want, current kafka.Topic) []string {
 }
 
 // Total returns the number of retained offsets, summed over the partitions for which it is known, and the size
-// of all replicas in bytes.
+// of all replicas in bytes, or -1 if it is unknown.
 func (d Description) Total() (offsets, bytes int64) {
 	for _, p := range d.Partitions {
 		if p.Earliest >= 0 && p.Latest >= 0 {
 			offsets += p.Latest - p.Earliest
 		}
-		bytes += p.Bytes
+		bytes = max(-1, bytes+p.Bytes)
 	}
 	return offsets, bytes
 }

@@ -24,6 +24,8 @@ type List struct {
 	Topics []Summary `json:"topics"`
 	// Problems lists the brokers that could not be queried.
 	Problems []string `json:"problems,omitempty"`
+	// Unknown lists the details that are unavailable with --client-config, and why.
+	Unknown []string `json:"unknown,omitempty"`
 }
 
 // Summary is the list entry for one topic.
@@ -35,10 +37,11 @@ type Summary struct {
 	MaxReplicas     int `json:"maxReplicas,omitempty"`
 	UnderReplicated int `json:"underReplicated"`
 	Leaderless      int `json:"leaderless"`
-	// Bytes is the total size of the replicas on the brokers that responded.
+	// Bytes is the total size of the replicas on the brokers that responded, or -1 if the client may not read it.
 	Bytes    int64 `json:"bytes"`
 	Internal bool  `json:"internal"`
-	Declared bool  `json:"declared"`
+	// Declared is true if the stack file declares the topic. It is null with --client-config.
+	Declared *bool `json:"declared"`
 }
 
 // ListAll lists the topics, sorted by name. It includes Kafka's internal topics only if internal is true.
@@ -47,8 +50,14 @@ func ListAll(ctx context.Context, s *connection.Session, internal bool) (List, e
 	if err != nil {
 		return List{}, err
 	}
-	sizes, failed := Sizes(ctx, s, view.Brokers)
-	list := List{Topics: summaries(view, sizes, s.Cluster.Topics), Problems: problems(s.Cluster, view, failed)}
+	sizes, failed, unknown := permittedSizes(ctx, s, view)
+	list := List{Topics: summaries(view, sizes, s.Cluster.Topics), Problems: problems(s.Cluster, view, failed), Unknown: unknown}
+	if s.IsClient() {
+		list.Unknown = append(list.Unknown, "topics without the permission Describe", unknownDeclarations)
+		for i := range list.Topics {
+			list.Topics[i].Declared = nil
+		}
+	}
 	if !internal {
 		list.Topics = slices.DeleteFunc(list.Topics, func(t Summary) bool { return t.Internal })
 	}
@@ -59,18 +68,35 @@ func summaries(view cluster.View, sizes map[int32]Disk, declared []inventory.Top
 	all, byTopic := []Summary{}, view.ByTopic()
 	for _, name := range view.TopicNames() {
 		t := Summary{Name: name, Internal: internaltopic.Reserved(name), Partitions: len(byTopic[name]), MaxReplicas: cluster.MaxReplicas(byTopic[name])}
-		t.Declared = slices.ContainsFunc(declared, func(d inventory.Topic) bool { return d.Name == name })
+		t.Declared = new(slices.ContainsFunc(declared, func(d inventory.Topic) bool { return d.Name == name }))
 		t.ReplicationFactor, t.UnderReplicated, t.Leaderless = cluster.Tally(byTopic[name])
 		for _, p := range byTopic[name] {
-			t.Bytes += sizeOf(p, sizes)
+			t.Bytes = max(-1, t.Bytes+sizeOf(p, sizes))
 		}
 		all = append(all, t)
 	}
 	return all
 }
 
-// sizeOf returns the size of all replicas of a partition.
+const unknownDeclarations = "declarations (requires the stack)"
+
+// permittedSizes is like [Sizes], but returns nil and a reason if a client may not read them. Before Kafka 3.2, a denied request
+// has no error and no directories.
+func permittedSizes(ctx context.Context, s *connection.Session, view cluster.View) (_ map[int32]Disk, failed map[int32]error, unknown []string) {
+	sizes, failed := Sizes(ctx, s, view.Brokers)
+	for id := range view.Brokers {
+		if s.IsClient() && (connection.IsDenied(failed[id]) || failed[id] == nil && len(sizes[id].Dirs) == 0) {
+			return nil, nil, []string{"sizes (requires Describe on the cluster)"}
+		}
+	}
+	return sizes, failed, nil
+}
+
+// sizeOf returns the size of all replicas of a partition, or -1 if sizes is nil.
 func sizeOf(p cluster.Partition, sizes map[int32]Disk) (bytes int64) {
+	if sizes == nil {
+		return -1
+	}
 	for _, disk := range sizes {
 		bytes += disk.Partitions[p.Key()].Bytes
 	}
@@ -122,14 +148,23 @@ func WriteList(w io.Writer, list List, style table.Style) error {
 		if one.UnderReplicated+one.Leaderless > 0 {
 			add = t.BadRow
 		}
-		add(one.Name, strconv.Itoa(one.Partitions), cluster.ReplicaRange(one.ReplicationFactor, one.MaxReplicas), state, table.Bytes(one.Bytes), yesNo(one.Declared))
+		add(one.Name, strconv.Itoa(one.Partitions), cluster.ReplicaRange(one.ReplicationFactor, one.MaxReplicas), state, size(one.Bytes), yesNo(one.Declared))
 	}
 	_, err := t.WriteTo(w)
 	return err
 }
 
-func yesNo(b bool) string {
-	if b {
+func size(bytes int64) string {
+	if bytes < 0 {
+		return "-"
+	}
+	return table.Bytes(bytes)
+}
+
+func yesNo(b *bool) string {
+	if b == nil {
+		return "-"
+	} else if *b {
 		return "yes"
 	}
 	return "no"

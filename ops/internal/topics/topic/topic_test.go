@@ -2,6 +2,7 @@ package topic
 
 import (
 	"errors"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -36,8 +37,8 @@ func TestSummaries_CountsUnderReplicatedAndLeaderless(t *testing.T) {
 		2: {Partitions: map[Partition]Replica{{Topic: "clicks", ID: 0}: {Bytes: 1 << 20}, {Topic: "clicks", ID: 1}: {Bytes: 1 << 10}}},
 	}
 	list := List{Topics: summaries(view, sizes, cluster.Topics)}
-	want := Summary{Name: "clicks", Partitions: 2, ReplicationFactor: 2, MaxReplicas: 3, UnderReplicated: 2, Leaderless: 1, Bytes: 2<<20 + 1<<10, Declared: true}
-	if len(list.Topics) != 2 || list.Topics[1] != want || !list.Topics[0].Internal {
+	want := Summary{Name: "clicks", Partitions: 2, ReplicationFactor: 2, MaxReplicas: 3, UnderReplicated: 2, Leaderless: 1, Bytes: 2<<20 + 1<<10, Declared: new(true)}
+	if len(list.Topics) != 2 || !reflect.DeepEqual(list.Topics[1], want) || !list.Topics[0].Internal {
 		t.Errorf("got %+v, want Kafka's own and %+v", list.Topics, want)
 	}
 	var out strings.Builder

@@ -1,0 +1,58 @@
+package connection
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/IBM/sarama"
+
+	"weir/provision/hint"
+	"weir/provision/kafka/access"
+)
+
+// IsDenied reports whether err is Kafka's response to a request that the ACLs do not allow.
+func IsDenied(err error) bool {
+	return slices.ContainsFunc([]sarama.KError{
+		sarama.ErrTopicAuthorizationFailed, sarama.ErrGroupAuthorizationFailed, sarama.ErrClusterAuthorizationFailed, sarama.ErrTransactionalIDAuthorizationFailed,
+	}, func(code sarama.KError) bool { return errors.Is(err, code) })
+}
+
+// MissingPermission returns the error for denied operations on a resource, such as "topic orders". Kafka's own error names neither.
+func MissingPermission(resource string, operations ...string) error {
+	return hint.Wrap(fmt.Errorf("missing permission: %s on %s", strings.Join(operations, " and "), resource),
+		"ask the cluster's operator to grant it (docs/applications.md#permissions)")
+}
+
+// RequireOnTopic returns [MissingPermission] unless a client may describe a topic and perform the operations on it, so that a
+// command fails before its prompt or its first step. The topic need not exist. In any other session, it sends no request.
+func (s *Session) RequireOnTopic(ctx context.Context, topic string, operations ...string) error {
+	if !s.IsClient() {
+		return nil
+	}
+	request := sarama.NewMetadataRequest(s.Config().Version, []string{topic})
+	request.IncludeTopicAuthorizedOperations = true // KIP-430
+	resp, err := QueryAny(ctx, s, s.BrokerAddresses(), func(b *sarama.Broker) (*sarama.MetadataResponse, error) {
+		own := *request // sarama sets the version
+		return b.GetMetadata(&own)
+	})
+	if err != nil || len(resp.Topics) != 1 {
+		return err
+	}
+	allowed, hidden := resp.Topics[0].TopicAuthorizedOperations, IsDenied(resp.Topics[0].Err)
+	missing := slices.DeleteFunc(slices.Clone(operations), func(operation string) bool {
+		return !hidden && (allowed <= 0 || allowed&(1<<access.OperationCode(operation)) != 0) // a broker need not report them
+	})
+	implies := func(operation string) bool {
+		return slices.Contains([]string{access.Read, access.Write, "Delete", "Alter"}, operation)
+	}
+	if hidden && !slices.ContainsFunc(missing, implies) {
+		missing = append(missing, access.Describe)
+	}
+	if len(missing) > 0 {
+		return MissingPermission("topic "+topic, missing...)
+	}
+	return nil
+}
