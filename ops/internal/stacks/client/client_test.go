@@ -86,6 +86,21 @@ echo "Version 1.7.1 (JSON, Transactions, IncrementalAssign, librdkafka $LIBRDKAF
 	}
 }
 
+func TestShellExample_RequiresOIDCForOAuth(t *testing.T) {
+	c := Client{Dir: t.TempDir(), OAuth: &inventory.OAuth{}, Topic: "orders", Reads: true}
+	must(c.Write())(t)
+	if err := os.WriteFile(filepath.Join(c.Dir, "kcat"), []byte("#!/bin/sh\necho \"builtin.features=$FEATURES\"\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	for features, works := range map[string]bool{"ssl,sasl_oauthbearer": false, "ssl,sasl_oauthbearer,http,oidc": true} {
+		cmd := exec.CommandContext(t.Context(), "sh", filepath.Join(c.Dir, "example.sh"))
+		cmd.Env = append(os.Environ(), "PATH="+c.Dir+":"+os.Getenv("PATH"), "FEATURES="+features)
+		if out, err := cmd.CombinedOutput(); (err == nil) != works || strings.Contains(string(out), "no OIDC support") == works {
+			t.Errorf("%s: got %v and %q", features, err, out)
+		}
+	}
+}
+
 // exampleTimeout allows for compiling and starting a program on a busy host.
 const exampleTimeout = 5 * time.Minute
 
