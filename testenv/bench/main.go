@@ -124,6 +124,7 @@ var sections = []section{
 	{"streams", measureStreams},
 	{"spark", measureSpark},
 	{"security", measureSecurity},
+	{"groups", measureGroups},
 	{"mirror", measureMirror},
 	{"backup", measureBackup},
 }
