@@ -1,13 +1,12 @@
 package throughput
 
 import (
-	"errors"
-	"maps"
 	"time"
 
 	"github.com/IBM/sarama"
 
 	"weir/jobs/cluster"
+	"weir/jobs/groups"
 	"weir/provision/wire"
 )
 
@@ -37,25 +36,18 @@ func Observe(b *sarama.Broker, version sarama.KafkaVersion, id int32, led []wire
 	return logs, err
 }
 
-// Committed returns the offsets of all groups that a broker coordinates, except groups without offsets.
-func Committed(b *sarama.Broker, version sarama.KafkaVersion) (Commits, error) {
-	list, err := b.ListGroups(&sarama.ListGroupsRequest{})
-	if err != nil {
-		return nil, err
-	}
-	groups := Commits{}
-	for name := range list.Groups {
-		offsets, err := wire.Committed(b, version, name)
-		if err != nil && !errors.As(err, new(sarama.KError)) { // a rejected group or partition does not hide the others
-			return nil, err
-		}
-		// An interrupted health check leaves groups behind.
-		maps.DeleteFunc(offsets, func(p wire.Partition, offset int64) bool { return offset < 0 || p.Topic == cluster.CheckTopic })
-		if len(offsets) > 0 {
-			groups[name] = offsets
+// CommitsOf returns the offsets of the groups on the topics that they consume.
+func CommitsOf(all []groups.Group) Commits {
+	commits := Commits{}
+	for _, g := range all {
+		commits[g.Name] = map[wire.Partition]int64{}
+		for _, p := range g.Partitions {
+			if p.Committed >= 0 && !p.Unsubscribed && p.Topic != cluster.CheckTopic { // an interrupted health check leaves groups behind
+				commits[g.Name][p.Partition] = p.Committed
+			}
 		}
 	}
-	return groups, nil
+	return commits
 }
 
 // logDirsVersion is the oldest DescribeLogDirs version that Kafka 4 accepts. The jobs' clients cannot send the newest.

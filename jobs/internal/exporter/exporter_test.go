@@ -100,7 +100,7 @@ func brokers(t *testing.T) Settings {
 		"ListGroupsRequest":  sarama.NewMockListGroupsResponse(t).AddGroup("billing", "consumer").AddGroup("mail", "consumer").AddGroup("done", "consumer").AddGroup("weir-verify-1700000000-0", "consumer"),
 		"OffsetFetchRequest": offsets,
 		"DescribeGroupsRequest": sarama.NewMockDescribeGroupsResponse(t).AddGroupDescription("mail", &sarama.GroupDescription{
-			GroupId: "mail", State: "Stable", Members: map[string]*sarama.GroupMemberDescription{"m": {MemberAssignment: assignment}},
+			GroupId: "mail", State: "Stable", ProtocolType: "consumer", Members: map[string]*sarama.GroupMemberDescription{"m": {MemberAssignment: assignment}},
 		}),
 		"OffsetRequest": sarama.NewMockOffsetResponse(t).
 			SetOffset("orders", 0, sarama.OffsetOldest, 20).SetOffset("orders", 0, sarama.OffsetNewest, 100).

@@ -2,130 +2,91 @@ package exporter
 
 import (
 	"context"
-	"maps"
-	"slices"
+	"net"
 	"time"
 
 	"github.com/IBM/sarama"
 
-	"weir/jobs/throughput"
+	"weir/jobs/cluster"
+	"weir/jobs/groups"
 	"weir/provision/wire"
 )
 
 type partition = wire.Partition
 
-// groups returns the committed offsets of all consumer groups, active or not.
-func (w *watcher) groups(alive []*broker) throughput.Commits {
-	all := throughput.Commits{}
-	for _, theirs := range queryAll(w, alive, func(_ *broker, conn *sarama.Broker) (throughput.Commits, error) { return groupsOf(conn, w.config) }) {
-		maps.Copy(all, theirs)
+// groupPartition identifies a group's position in a partition.
+type groupPartition struct {
+	group string
+	partition
+}
+
+// groups returns all groups that the reachable brokers coordinate, active or not, with their lag.
+func (w *watcher) groups(alive []*broker, metadata *sarama.MetadataResponse) []groups.Group {
+	if !w.config.Version.IsAtLeast(sarama.V0_11_0_0) {
+		return nil
 	}
+	c := groups.Cluster{
+		Brokers: map[int32]string{}, Leaders: map[partition]int32{}, ClientID: w.config.ClientID, Timeout: requestTimeout,
+		Dial: func(_ context.Context, address string) (net.Conn, error) { return cluster.Dial(address, w.config) },
+	}
+	for i, b := range alive {
+		if b.id >= 0 {
+			c.Brokers[b.id] = b.Is
+		} else { // its groups can be read without its ID
+			c.Brokers[int32(-1-i)] = b.Is
+		}
+	}
+	for _, t := range metadata.Topics {
+		for _, p := range t.Partitions {
+			c.Leaders[partition{Topic: t.Name, ID: p.ID}] = p.Leader
+		}
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), maxPollTime)
+	defer cancel()
+	all, _ := c.ReadAll(ctx) // weir_broker_up reports a broker that does not respond
+	c.AddLag(ctx, all)
 	return all
 }
 
-// lags computes the lag of the groups. It fetches the end offsets from the partition leaders.
-func (w *watcher) lags(now time.Time, alive []*broker, metadata *sarama.MetadataResponse, groups throughput.Commits) (all []Lag) {
-	read := map[partition]bool{}
-	for _, offsets := range groups {
-		for p := range offsets {
-			read[p] = true
+// lags sums up the lag of each group by topic, in order, and estimates its age.
+func (w *watcher) lags(now time.Time, found []groups.Group) (all []Lag) {
+	newest := map[partition]int64{}
+	for _, g := range found {
+		for _, p := range g.Partitions {
+			if p.Latest >= 0 {
+				newest[p.Partition] = p.Latest
+			}
 		}
 	}
-	starts, newest := w.offsets(alive, metadata, read)
 	w.recordEndOffsets(now, newest)
 	w.pruneNext(newest)
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
-	for name, offsets := range groups {
-		topics := map[string]*Lag{}
-		for p, offset := range offsets {
-			end, known := newest[p]
-			if !known {
-				continue // the partition was deleted or has no leader
+	assignedAt := map[groupPartition]int64{}
+	for _, g := range found {
+		for _, p := range g.Partitions {
+			if g.Err != nil || p.Latest < 0 || p.Unsubscribed || p.Topic == cluster.CheckTopic {
+				continue
 			}
-			lag := topics[p.Topic]
-			if lag == nil {
-				lag = &Lag{Group: name, Topic: p.Topic}
-				topics[p.Topic] = lag
+			if last := len(all) - 1; last < 0 || all[last].Group != g.Name || all[last].Topic != p.Topic {
+				all = append(all, Lag{Group: g.Name, Topic: p.Topic})
 			}
-			offset = max(offset, starts[p]) // records deleted by retention do not count as lag
-			records, age := w.unread(ctx, now, offsetRange{p, offset, end})
-			lag.Records += records
-			lag.OldestAge = max(lag.OldestAge, age)
-		}
-		for _, lag := range topics {
-			all = append(all, *lag)
-		}
-	}
-	slices.SortFunc(all, func(a, b Lag) int { return slices.Compare([]string{a.Group, a.Topic}, []string{b.Group, b.Topic}) })
-	return all
-}
-
-// groupsOf returns the committed offsets of all groups that a broker coordinates. For an active group, it only
-// includes the currently assigned topics.
-func groupsOf(b *sarama.Broker, config *sarama.Config) (throughput.Commits, error) {
-	groups, err := throughput.Committed(b, config.Version)
-	if err != nil {
-		return nil, err
-	}
-	return groups, dropUnassigned(b, groups)
-}
-
-// dropUnassigned removes the topics that an active group no longer consumes, because Kafka retains their
-// offsets.
-func dropUnassigned(b *sarama.Broker, groups throughput.Commits) error {
-	if len(groups) == 0 {
-		return nil
-	}
-	request := &sarama.DescribeGroupsRequest{}
-	for name := range groups {
-		request.Groups = append(request.Groups, name)
-	}
-	resp, err := b.DescribeGroups(request)
-	if err != nil {
-		return err
-	}
-	for _, g := range resp.Groups {
-		reads := map[string]bool{}
-		for _, m := range g.Members {
-			if assigned, err := m.GetMemberAssignment(); err == nil && assigned != nil {
-				for topic := range assigned.Topics {
-					reads[topic] = true
+			from := p.Position()
+			if key := (groupPartition{g.Name, p.Partition}); p.Committed < 0 && p.Member != nil {
+				// A consumer that starts at the end may commit nothing until a record arrives, so older records have no age.
+				end, seen := w.assignedAt[key]
+				if !seen {
+					end = p.Latest
 				}
+				assignedAt[key], from = end, max(from, end)
 			}
-		}
-		if len(reads) == 0 {
-			continue // the group is inactive, or its assignment is unknown
-		}
-		for p := range groups[g.GroupId] {
-			if !reads[p.Topic] {
-				delete(groups[g.GroupId], p)
-			}
-		}
-	}
-	return nil
-}
-
-// offsets fetches the log start and end offsets of the given partitions from their leaders.
-func (w *watcher) offsets(alive []*broker, metadata *sarama.MetadataResponse, read map[partition]bool) (starts, ends map[partition]int64) {
-	ledBy := map[int32][]partition{}
-	for _, t := range metadata.Topics {
-		for _, p := range t.Partitions {
-			if at := (partition{Topic: t.Name, ID: p.ID}); read[at] {
-				ledBy[p.Leader] = append(ledBy[p.Leader], at)
+			if p.Lag > 0 {
+				markers, age := w.unread(ctx, now, offsetRange{p.Partition, from, p.Latest})
+				lag := &all[len(all)-1]
+				lag.Records, lag.OldestAge = lag.Records+max(0, p.Lag-markers), max(lag.OldestAge, age)
 			}
 		}
 	}
-	starts, ends = map[partition]int64{}, map[partition]int64{}
-	for when, into := range map[int64]map[partition]int64{sarama.OffsetOldest: starts, sarama.OffsetNewest: ends} {
-		for _, found := range queryAll(w, alive, func(b *broker, conn *sarama.Broker) (found map[partition]int64, err error) {
-			if len(ledBy[b.id]) > 0 {
-				found, _, err = wire.Offsets(conn, sarama.NewOffsetRequest(w.config.Version), ledBy[b.id], when)
-			}
-			return found, err
-		}) {
-			maps.Copy(into, found)
-		}
-	}
-	return starts, ends
+	w.assignedAt = assignedAt
+	return all
 }

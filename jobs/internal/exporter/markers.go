@@ -23,14 +23,13 @@ type offsetRange struct {
 	from, to int64
 }
 
-// unread returns the number of records in a range and the age of the oldest one.
-func (w *watcher) unread(ctx context.Context, now time.Time, s offsetRange) (records int64, age time.Duration) {
-	age = w.ends[s.partition].age(now, s.from)
-	if s.to-s.from <= markerCheckMaxLag && age >= markerCheckMinAge {
-		s.from = w.nextRecord(ctx, s)
-		age = w.ends[s.partition].age(now, s.from)
+// unread returns the number of offsets before the first record of a range, and the age of that record.
+func (w *watcher) unread(ctx context.Context, now time.Time, s offsetRange) (markers int64, age time.Duration) {
+	first := s.from
+	if s.to-s.from <= markerCheckMaxLag && w.ends[s.partition].age(now, first) >= markerCheckMinAge {
+		first = w.nextRecord(ctx, s)
 	}
-	return max(0, s.to-s.from), age
+	return first - s.from, w.ends[s.partition].age(now, first)
 }
 
 // nextRecord returns the offset of the first data record in a range, or the end of the range if it has only

@@ -11,6 +11,7 @@ import (
 
 	"weir/jobs/clientcert"
 	"weir/jobs/cluster"
+	"weir/jobs/throughput"
 )
 
 const (
@@ -29,6 +30,8 @@ type watcher struct {
 	ends     map[partition]*offsetHistory
 	next     map[offsetRange]int64 // cached results of nextRecord
 	meter    trafficMeter
+	// assignedAt has the end offset at which an assigned partition was first seen without a committed offset.
+	assignedAt map[groupPartition]int64
 	// clientCertificates is the latest result of pollClientCertificates.
 	clientCertificates []clientcert.Record
 }
@@ -134,9 +137,9 @@ func (w *watcher) poll(now time.Time) *View {
 	if metadata != nil {
 		w.identify(metadata)
 		v.Cluster, v.OutOfSync = clusterOf(metadata), w.outOfSync(metadata)
-		groups := w.groups(alive)
-		v.Lags = w.lags(now, alive, metadata, groups)
-		v.Traffic = w.traffic(alive, metadata, groups)
+		groups := w.groups(alive, metadata)
+		v.Lags = w.lags(now, groups)
+		v.Traffic = w.traffic(alive, metadata, throughput.CommitsOf(groups))
 		v.Disks = w.disks(alive)
 		w.pollClientCertificates(alive, metadata)
 	}

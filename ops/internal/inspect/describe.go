@@ -15,7 +15,6 @@ import (
 	"weir/ops/internal/exit"
 	"weir/ops/internal/inspect/describe"
 	"weir/ops/internal/topics"
-	"weir/ops/internal/topics/group"
 	"weir/ops/internal/ui/table"
 	"weir/provision/hint"
 	"weir/provision/kafka/procedure"
@@ -51,11 +50,7 @@ func (a commands) describeCommand() *cobra.Command {
 				t, err := describe.InspectTopic(ctx, s, args[0])
 				return t, t.Problems, err
 			}),
-		pageCommand(a, "group GROUP", "Show a consumer group's members, committed offsets and lag", topics.GroupNames, group.Write,
-			func(ctx context.Context, s *connection.Session, args []string) (group.Description, []string, error) {
-				d, err := group.Describe(ctx, s, args[0])
-				return d, d.Problems, err
-			}),
+		topics.DescribeGroupCommand(a.App, "group GROUP"),
 		pageCommand(a, "job JOB", "Show a job's service, topics and metrics", jobNames, describe.WriteJob,
 			func(ctx context.Context, s *connection.Session, args []string) (describe.Job, []string, error) {
 				j, err := describe.InspectJob(ctx, s, args[0])

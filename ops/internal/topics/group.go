@@ -1,20 +1,21 @@
 package topics
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
 	"weir/ops/internal/connection"
-	"weir/ops/internal/date"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/topics/group"
 	"weir/ops/internal/ui/table"
-	"weir/provision/hint"
 	"weir/provision/phrase"
 )
 
@@ -32,15 +33,37 @@ func (a commands) listGroupsCommand() *cobra.Command {
 }
 
 func (a commands) describeGroupCommand() *cobra.Command {
+	return DescribeGroupCommand(a.App, "describe GROUP")
+}
+
+// DescribeGroupCommand returns the command that describes a group, with the given usage line.
+func DescribeGroupCommand(a *app.App, use string) *cobra.Command {
 	c := &cobra.Command{
-		Use:   "describe GROUP",
-		Short: "Show a group's members, committed offsets and lag",
-		Args:  app.ExactlyOne, ValidArgsFunction: a.CompleteFirst(GroupNames),
+		Use:   use,
+		Short: "Show a group's members, offsets and lag, and why it makes no progress",
+		Long: `Show a group's members, committed offsets and lag. If the group makes no progress, name the
+causes that Kafka's responses show, each with its next steps. They do not affect the exit code.`,
+		Args: app.ExactlyOne, ValidArgsFunction: a.CompleteFirst(GroupNames),
 	}
-	return app.Query(a.App, c, group.Write, func(ctx context.Context, s *connection.Session, args []string) (group.Description, []string, error) {
-		d, err := group.Describe(ctx, s, args[0])
-		return d, d.Problems, err
-	})
+	format := app.OutputFlag(c)
+	observe := c.Flags().Duration("observe", group.DefaultObservation, "how long to wait for a lagging or rebalancing group to advance; 0 does not wait")
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if *observe < 0 || *observe > time.Hour {
+			return exit.Usage(fmt.Errorf("invalid value %s for --observe: must be between 0 and 1h", *observe))
+		}
+		return a.WithSession(c.Context(), 2*app.ReadTimeout+*observe, func(ctx context.Context, s *connection.Session) error {
+			d, err := group.Explain(ctx, s, args[0], *observe, func() {
+				if a.Console.Live {
+					a.Console.Note(fmt.Sprintf("observing the group's progress for up to %s", *observe))
+				}
+			})
+			if err == nil {
+				err = a.Show(*format, d, func(w io.Writer, style table.Style) error { return group.Write(w, d, style) })
+			}
+			return cmp.Or(err, app.Incomplete(d.Problems))
+		})
+	}
+	return c
 }
 
 func (a commands) lagCommand() *cobra.Command {
@@ -53,128 +76,63 @@ func (a commands) lagCommand() *cobra.Command {
 	return app.Query(a.App, c, group.WriteLag, group.DescribeLag)
 }
 
-func (a commands) resetGroupCommand() *cobra.Command {
-	var target group.Target
-	var offset, shift int64
-	var when string
-	var topics []string
-	c := &cobra.Command{
-		Use:   "reset GROUP",
-		Short: "Reset a group's committed offsets",
-		Long: `Show the new offset of each partition and how many records the group would reprocess or skip,
-prompt for confirmation, and commit the new offsets.
-
-The group must have no active members, so stop its consumers first. Without --topic, all of the
-group's committed offsets are reset. With --topic, a group that does not exist is created.`,
-		Example: `  ops group reset billing --to-earliest
-  ops group reset billing --topic clicks --to-time 2026-11-20T08:00:00Z
-  ops group reset billing --shift=-100 --dry-run`,
-		Args: app.ExactlyOne, ValidArgsFunction: a.CompleteFirst(GroupNames),
-	}
-	k := app.ConsentFlags(c)
-	format := app.OutputFlag(c)
-	f := c.Flags()
-	f.BoolVar(&target.Earliest, "to-earliest", false, "reset to the earliest offset")
-	f.BoolVar(&target.Latest, "to-latest", false, "reset to the latest offset")
-	f.Int64Var(&offset, "to-offset", 0, "reset every partition to this `offset`")
-	f.Int64Var(&shift, "shift", 0, "shift the offsets by this many records; a negative value shifts backward")
-	f.StringVar(&when, "to-time", "", "reset to the first record at or after this `time` (2006-01-02T15:04:05Z, or 90m for 90 minutes ago)")
-	f.StringSliceVar(&topics, "topic", nil, "reset only these topics")
-	app.Selects(f, "topic")
+// selectionFlag adds the --topic flag, and returns a function that parses it.
+func (a commands) selectionFlag(c *cobra.Command, usage string) func() (group.Selection, error) {
+	values := c.Flags().StringArray("topic", nil, usage)
+	app.Selects(c.Flags(), "topic")
 	_ = c.RegisterFlagCompletionFunc("topic", a.completeTopics)
-	c.RunE = func(c *cobra.Command, args []string) error {
-		if f.Changed("to-offset") {
-			target.Offset = &offset
-		}
-		if f.Changed("shift") {
-			target.Shift = &shift
-		}
-		if f.Changed("to-time") {
-			at, err := date.ParsePast(when, a.Console.Now())
-			if err != nil {
-				return exit.Usage(err)
-			}
-			target.Time = &at
-		}
-		if err := target.Validate(); err != nil {
-			return exit.Usage(err)
-		}
-		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *connection.Session) error {
-			return a.resetGroup(ctx, s, k, *format, args[0], target, topics)
-		})
-	}
-	return c
-}
-
-func (a commands) resetGroup(ctx context.Context, s *connection.Session, k *app.Consent, f app.Format, name string, target group.Target, topics []string) error {
-	d, err := group.Describe(ctx, s, name)
-	if err != nil && (len(topics) == 0 || !errors.Is(err, group.ErrNoGroup)) {
-		return err
-	}
-	if err != nil {
-		a.Console.Warn(fmt.Sprintf("group %s does not exist, so the reset creates it", name))
-	}
-	if d.Type == group.Share {
-		return hint.Wrap(fmt.Errorf("cannot reset group %s: share groups are not supported", name),
-			"run kafka-share-groups.sh --reset-offsets on a broker machine")
-	}
-	if d.Live() {
-		return errGroupActive(d)
-	}
-	moves, err := d.Plan(ctx, s, target, topics)
-	if err != nil {
-		return fmt.Errorf("group %s: %w", name, err)
-	}
-	err = a.Show(f, moves, func(w io.Writer, style table.Style) error { return group.WriteMoves(w, moves, style) })
-	if err != nil {
-		return err
-	}
-	return a.Change(ctx, k, fmt.Sprintf("reset %s of group %s", phrase.Count(len(moves), "offset"), name), func() error {
-		if err := d.Reset(ctx, s, moves); err != nil {
-			return err
-		}
-		fmt.Fprintf(a.Console.Err, "reset the offsets of group %s\n", name)
-		return nil
-	})
+	return func() (group.Selection, error) { return group.ParseSelection(*values) }
 }
 
 func (a commands) deleteGroupCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "delete GROUP",
-		Short: "Delete an inactive consumer group",
+		Short: "Delete an inactive group, or its offsets for a topic",
 		Long: `Delete a group and all of its committed offsets. The group must have no active members.
+With --topic, delete only the offsets for topics to which no member subscribes.
 
-A consumer that later joins a group with the same name starts without committed offsets.`,
+A consumer that later reads these topics in the same group starts without committed offsets.`,
+		Example: `  ops group delete billing
+  ops group delete billing --topic clicks`,
 		Args: app.ExactlyOne, ValidArgsFunction: a.CompleteFirst(GroupNames),
 	}
 	k := app.ConsentFlags(c)
+	selection := a.selectionFlag(c, "delete only the offsets for this `topic`, or for its partitions as in clicks:0,1; can be repeated")
 	c.RunE = func(c *cobra.Command, args []string) error {
+		selected, err := selection()
+		if err != nil {
+			return exit.Usage(err)
+		}
 		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *connection.Session) error {
-			return a.deleteGroup(ctx, s, k, args[0])
+			return a.deleteGroup(ctx, s, k, args[0], selected)
 		})
 	}
 	return c
 }
 
-func (a commands) deleteGroup(ctx context.Context, s *connection.Session, k *app.Consent, name string) error {
+func (a commands) deleteGroup(ctx context.Context, s *connection.Session, k *app.Consent, name string, selected group.Selection) error {
 	d, err := group.Describe(ctx, s, name)
 	if err != nil {
 		return err
 	}
-	if d.Live() {
-		return errGroupActive(d)
+	offsets, err := d.PlanDelete(selected)
+	if err != nil {
+		return err
 	}
-	return a.Change(ctx, k, fmt.Sprintf("delete group %s and its committed offsets for %s", name, phrase.Count(len(d.Partitions), "partition")), func() error {
-		if err := d.Delete(ctx, s); err != nil {
+	what := fmt.Sprintf("delete group %s and its committed offsets for %s", name, phrase.Count(offsets, "partition"))
+	done, remove := "group "+name, d.Delete
+	if len(selected) > 0 {
+		done = fmt.Sprintf("%s of group %s for %s", phrase.Count(offsets, "offset"), name, phrase.List(slices.Sorted(maps.Keys(selected))))
+		what, remove = "delete "+done, func(ctx context.Context) error { return d.DeleteOffsets(ctx, selected) }
+	}
+	if k.DryRun {
+		a.Console.Note("would " + what)
+	}
+	return a.Change(ctx, k, what, func() error {
+		if err := remove(ctx); err != nil {
 			return err
 		}
-		_, err := fmt.Fprintf(a.Console.Out, "group %s deleted\n", name)
+		_, err := fmt.Fprintln(a.Console.Out, done, "deleted")
 		return err
 	})
-}
-
-// errGroupActive returns the error for an attempt to change a group that has members.
-func errGroupActive(d group.Description) error {
-	return hint.Wrap(fmt.Errorf("group %s is still active (state %s, %s)", d.Name, d.State, phrase.Count(len(d.Members), "member")),
-		"stop its consumers first; to list them, run `ops group describe %s`", d.Name)
 }

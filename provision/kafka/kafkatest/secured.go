@@ -18,7 +18,7 @@ import (
 	"weir/testenv/child"
 )
 
-// SecuredBroker is a running Kafka 4.4.0 broker with authentication and ACLs enabled.
+// SecuredBroker is a running Kafka broker with authentication and ACLs enabled.
 type SecuredBroker struct {
 	// Admin is connected as a super user.
 	Admin *cluster.Admin
@@ -40,11 +40,17 @@ type SecuredBroker struct {
 // startTimeout allows for a slow JVM startup on a busy host.
 const startTimeout = 2 * time.Minute
 
-// StartSecured starts a secured broker that is stopped when the test ends. settings are additional lines of its
+// StartSecured starts a secured Kafka 4.4.0 broker that is stopped when the test ends. settings are additional lines of its
 // server.properties. Go and Java must be installed.
 func StartSecured(t *testing.T, settings ...string) SecuredBroker {
 	t.Helper()
-	dir, ports, software := t.TempDir(), [4]int{child.Port(t), child.Port(t), child.Port(t), child.Port(t)}, Software(t, "4.4.0")
+	return StartRelease(t, "4.4.0", settings...)
+}
+
+// StartRelease is like [StartSecured] for another Kafka release.
+func StartRelease(t *testing.T, release string, settings ...string) SecuredBroker {
+	t.Helper()
+	dir, ports, software := t.TempDir(), [4]int{child.Port(t), child.Port(t), child.Port(t), child.Port(t)}, Software(t, release)
 	ca, err := certificate.NewCA("test", time.Now())
 	must(t, err)
 	own, err := ca.Issue("127.0.0.1", time.Now())
@@ -67,6 +73,9 @@ transaction.state.log.replication.factor=1
 transaction.state.log.min.isr=1
 transaction.state.log.num.partitions=1
 group.initial.rebalance.delay.ms=0
+share.coordinator.state.topic.replication.factor=1
+share.coordinator.state.topic.min.isr=1
+share.coordinator.state.topic.num.partitions=1
 ssl.keystore.type=PEM
 ssl.keystore.location=%[4]s/key.pem
 ssl.truststore.type=PEM
@@ -87,7 +96,7 @@ listener.name.passwords.scram-sha-256.sasl.jaas.config=org.apache.kafka.common.s
 	stop := broker()
 	c := SecuredBroker{Open: fmt.Sprintf("127.0.0.1:%d", ports[0]), Passwords: fmt.Sprintf("127.0.0.1:%d", ports[1]), CA: ca.Certificate, Issuer: ca, KeyFile: dir + "/key.pem", Software: software}
 	c.Certificates = fmt.Sprintf("127.0.0.1:%d", ports[3])
-	version := kafka.VersionOrDefault("4.4.0").In(kafka.KRaft)
+	version := kafka.VersionOrDefault(release).In(kafka.KRaft)
 	c.Admin, err = cluster.NewAdmin([]string{c.Open}, version, nil, nil)
 	must(t, err)
 	t.Cleanup(func() { _ = c.Admin.Close() })

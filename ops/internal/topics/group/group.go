@@ -1,8 +1,6 @@
-// Package group inspects consumer groups: their members, their committed offsets and lag, and the effect of an
-// offset reset.
+// Package group shows consumer, share and streams groups, explains why they make no progress, and changes their offsets.
 //
-// It queries each group's coordinator and the leader of each partition that the group consumes. If some brokers
-// do not respond, it reports them and still returns the results from the others.
+// Package groups reads them. If some brokers do not respond, this package reports them and still returns the other results.
 package group
 
 import (
@@ -12,18 +10,24 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
+	"time"
 
 	"github.com/IBM/sarama"
+	"golang.org/x/sync/errgroup"
 
+	"weir/jobs/groups"
 	"weir/ops/internal/connection"
-	"weir/ops/internal/topics/topic"
+	"weir/provision/hint"
 	"weir/provision/kafka/cluster"
-	"weir/provision/wire"
+	"weir/provision/phrase"
+	"weir/provision/timeout"
 )
 
 // ErrNoGroup is returned when the group does not exist.
 var ErrNoGroup = errors.New("no such group")
+
+// Share is the Type of a share group.
+const Share = groups.Share
 
 // List holds a cluster's groups. Its JSON form is stable: fields are only ever added.
 type List struct {
@@ -41,33 +45,25 @@ type Summary struct {
 	Coordinator int32  `json:"coordinator"`
 }
 
-// listVersion is the ListGroups version that includes group states (KIP-518) and types (KIP-848, Kafka 3.8).
-const listVersion = 5
-
 // ListAll lists the groups of all brokers, sorted by name.
 func ListAll(ctx context.Context, s *connection.Session) (List, error) {
 	view, err := s.View(ctx)
 	if err != nil {
 		return List{}, err
 	}
-	responses, failed := connection.QueryAll(ctx, s, view.Brokers, func(_ int32, b *sarama.Broker) (*sarama.ListGroupsResponse, error) {
-		response, err := b.ListGroups(&sarama.ListGroupsRequest{Version: listVersion})
-		if err == nil && response.Err != sarama.ErrNoError {
-			err = response.Err
-		}
-		return response, err
-	})
-	list := List{Groups: []Summary{}}
-	for id, response := range responses {
-		for name := range response.Groups {
-			list.Groups = append(list.Groups, Summary{Name: name, State: response.GroupsData[name].GroupState, Type: strings.ToLower(response.GroupsData[name].GroupType), Coordinator: id})
-		}
-	}
-	slices.SortFunc(list.Groups, func(a, b Summary) int { return cmp.Compare(a.Name, b.Name) })
-	for _, id := range slices.Sorted(maps.Keys(failed)) {
-		list.Problems = append(list.Problems, fmt.Sprintf("cannot list the groups on broker %d: %v", id, failed[id]))
+	all, failed := s.Groups(ctx, view).List(ctx)
+	list := List{Groups: []Summary{}, Problems: brokerProblems(failed)}
+	for _, g := range all {
+		list.Groups = append(list.Groups, Summary{g.Name, g.State, g.Type, g.Coordinator})
 	}
 	return list, nil
+}
+
+func brokerProblems(failed map[int32]error) (problems []string) {
+	for _, id := range slices.Sorted(maps.Keys(failed)) {
+		problems = append(problems, fmt.Sprintf("cannot list the groups on broker %d: %v", id, failed[id]))
+	}
+	return problems
 }
 
 // Description describes one group in detail. Its JSON form is stable: fields are only ever added.
@@ -78,22 +74,26 @@ type Description struct {
 	Type        string `json:"type,omitempty"`
 	Protocol    string `json:"protocol,omitempty"`
 	Coordinator int32  `json:"coordinator"`
-	// Lag is the total lag over all partitions whose lag is known.
+	// Lag is the total lag over all partitions whose lag is known, except the unsubscribed ones.
 	Lag        int64       `json:"lag"`
 	Members    []Member    `json:"members"`
 	Partitions []Partition `json:"partitions"`
-	Problems   []string    `json:"problems,omitempty"`
+	// Causes explains why the group makes no progress. Only `ops group describe` and `ops describe group` set it.
+	Causes   []Cause  `json:"causes,omitempty"`
+	Problems []string `json:"problems,omitempty"`
 
-	view            cluster.View
-	coordinatorAddr string // address of the coordinator
+	view    cluster.View
+	cluster groups.Cluster
+	group   groups.Group
 }
 
 // Member is one consumer of a group.
 type Member struct {
-	ID       string `json:"id"`
-	Client   string `json:"client"`
-	Host     string `json:"host"`
-	Assigned int    `json:"assigned"`
+	ID     string `json:"id"`
+	Client string `json:"client"`
+	Host   string `json:"host"`
+	// Assigned is the number of assigned partitions.
+	Assigned int `json:"assigned"`
 }
 
 // Partition holds a group's offset and lag for one partition. Unknown values are -1.
@@ -101,163 +101,181 @@ type Partition struct {
 	Topic     string `json:"topic"`
 	ID        int32  `json:"id"`
 	Committed int64  `json:"committed"`
-	Latest    int64  `json:"latest"`
-	Lag       int64  `json:"lag"`
+	// Latest is the high watermark.
+	Latest int64 `json:"latest"`
+	// LastStable is the last stable offset. It is omitted unless an open transaction holds it back.
+	LastStable *int64 `json:"lastStable,omitempty"`
+	// Lag is the number of retained offsets that the group has not consumed. Without a committed offset, that is all of them.
+	Lag int64 `json:"lag"`
+	// Expired is the number of offsets that were deleted before the group consumed them.
+	Expired int64 `json:"expired,omitempty"`
 	// Member is the client ID of the consumer to which the partition is assigned.
 	Member string `json:"member,omitempty"`
-	Error  string `json:"error,omitempty"`
+	// Unsubscribed is true if the group has members and none subscribes to the topic.
+	Unsubscribed bool   `json:"unsubscribed,omitempty"`
+	Error        string `json:"error,omitempty"`
 }
 
 // Live reports whether the group has members or is about to get some.
 func (d Description) Live() bool {
-	return len(d.Members) > 0 || d.State != "Empty" && d.State != "Dead"
+	return len(d.Members) > 0 || d.State != "Empty" && d.State != groups.Dead
 }
 
-// Describe describes one group. It returns ErrNoGroup if the group does not exist.
+// Describe describes one group. If the group does not exist, it returns ErrNoGroup and a description that can be reset.
 func Describe(ctx context.Context, s *connection.Session, name string) (Description, error) {
 	view, err := s.View(ctx)
 	if err != nil {
 		return Description{}, err
 	}
-	coordinator, err := connection.QueryAny(ctx, s, view.Brokers, func(b *sarama.Broker) (*sarama.Broker, error) {
-		return findCoordinator(b, name)
-	})
+	c := s.Groups(ctx, view)
+	g, err := readWhenLoaded(ctx, s, c, name)
 	if err != nil {
-		return Description{}, fmt.Errorf("find the coordinator of group %s: %w", name, err)
+		return Description{}, withPermission(fmt.Errorf("group %s: %w", name, err), "Describe", name)
 	}
-	a, err := queryCoordinator(ctx, s, coordinator.Addr(), name)
-	if err != nil {
-		return Description{}, fmt.Errorf("group %s: request to the coordinator (broker %d) failed: %w", name, coordinator.ID(), err)
-	}
-	d := Description{
-		Name: name, State: a.state, Type: a.kind, Protocol: a.protocol, Coordinator: coordinator.ID(),
-		Members: []Member{}, view: view, coordinatorAddr: coordinator.Addr(),
-	}
-	if a.state == "Dead" && len(a.offsets) == 0 { // a reset can create the group
+	one := []groups.Group{g}
+	c.AddLag(ctx, one)
+	d := describe(one[0], view, c)
+	if !g.Exists() {
 		return d, fmt.Errorf("group %s: %w; list the existing groups with `ops group list`", name, ErrNoGroup)
 	}
-	readers := d.addMembers(a.members)
-	d.addPartitions(ctx, s, a.offsets, readers)
 	return d, nil
 }
 
-// response holds a group's description and offsets, as returned by its coordinator. kind is the group type, or
-// empty for a consumer group.
-type response struct {
-	groupInfo
-	kind    string
-	offsets map[topic.Partition]position
+const (
+	// coordinatorTimeout allows Kafka to create and load __consumer_offsets, which the first request for a coordinator triggers.
+	coordinatorTimeout = 15 * time.Second
+	retryInterval      = 250 * time.Millisecond
+)
+
+// readWhenLoaded reads a group, and retries while its coordinator is being created, moved or loaded.
+func readWhenLoaded(ctx context.Context, s *connection.Session, c groups.Cluster, name string) (g groups.Group, _ error) {
+	for deadline := time.Now().Add(timeout.Scaled(ctx, coordinatorTimeout)); ; {
+		id, err := connection.QueryAny(ctx, s, c.Brokers, func(b *sarama.Broker) (int32, error) { return findCoordinator(b, name) })
+		if err != nil {
+			err = fmt.Errorf("find the coordinator: %w", err)
+		} else if g, err = c.Read(ctx, id, name); err != nil {
+			err = fmt.Errorf("request to the coordinator (broker %d) failed: %w", id, err)
+		}
+		if !errors.Is(err, sarama.ErrConsumerCoordinatorNotAvailable) && !errors.Is(err, sarama.ErrNotCoordinatorForConsumer) && !errors.Is(err, sarama.ErrOffsetsLoadInProgress) {
+			return g, err
+		}
+		if time.Now().After(deadline) || timeout.Pause(ctx, retryInterval) != nil {
+			return g, hint.Wrap(err, "its partition of __consumer_offsets may be offline; the cluster's operator can check with `ops status`")
+		}
+	}
 }
 
-// queryCoordinator fetches a group of any type from its coordinator.
-func queryCoordinator(ctx context.Context, s *connection.Session, address, name string) (response, error) {
-	a, err := connection.Query(ctx, s, address, func(b *sarama.Broker) (a response, err error) {
-		if a.groupInfo, err = describe(b, name, s.Config().Version); err != nil {
-			return a, err
-		}
-		if a.state == "Dead" && s.Config().Version.IsAtLeast(sarama.V4_0_0_0) {
-			if a.kind, err = typeOf(b, name); err != nil {
-				return a, err
-			}
-		}
-		if a.kind != Share {
-			a.offsets, err = committedOf(b, name)
-		}
-		return a, err
-	})
-	if err != nil {
-		return a, err
-	}
-	switch a.kind {
-	case Share:
-		a.groupInfo, a.offsets, err = describeShare(ctx, s, address, name)
-	case Streams:
-		a.groupInfo, err = describeStreams(ctx, s, address, name)
-	default:
-		a.kind = ""
-	}
-	return a, err
-}
-
-func findCoordinator(b *sarama.Broker, group string) (*sarama.Broker, error) {
+func findCoordinator(b *sarama.Broker, group string) (int32, error) {
 	response, err := b.FindCoordinator(&sarama.FindCoordinatorRequest{Version: 1, CoordinatorKey: group, CoordinatorType: sarama.CoordinatorGroup})
 	switch {
 	case err != nil:
-		return nil, err
+		return 0, err
 	case response.Err != sarama.ErrNoError:
-		return nil, response.Err
+		return 0, response.Err
 	case response.Coordinator == nil:
-		return nil, sarama.ErrConsumerCoordinatorNotAvailable
+		return 0, sarama.ErrConsumerCoordinatorNotAvailable
 	}
-	return response.Coordinator, nil
+	return response.Coordinator.ID(), nil
 }
 
-func committedOf(b *sarama.Broker, group string) (map[topic.Partition]position, error) {
-	found, err := wire.Committed(b, sarama.V2_5_0_0, group)
-	all := map[topic.Partition]position{}
-	for p, offset := range found {
-		all[p] = position{offset, -1}
-	}
-	return all, err
-}
-
-// addMembers adds the members to d and returns the client ID assigned to each partition.
-func (d *Description) addMembers(members []reader) map[topic.Partition]string {
-	readers := map[topic.Partition]string{}
-	for _, m := range members {
-		d.Members = append(d.Members, m.Member)
-		for _, at := range m.reads {
-			readers[at] = m.Client
-		}
-	}
-	return readers
-}
-
-// lag returns the number of retained records that a group has yet to consume, or -1 if it has no committed
-// offset. It reports an offset beyond the end as a problem, because consumers cannot resume from it.
-func lag(of position, earliest, end int64) (n int64, problem string) {
+// withPermission names the missing permission if err is a denial. operation is the one that the request needs on the group.
+func withPermission(err error, operation, name string) error {
 	switch {
-	case of.start < 0:
-		return -1, ""
-	case of.start > end:
-		return -1, "the committed offset is beyond the log end offset; consumers will fall back to auto.offset.reset"
-	case of.lag >= 0:
-		return of.lag, ""
+	case errors.Is(err, sarama.ErrGroupAuthorizationFailed):
+		return hint.Wrap(err, "this needs the %s permission on group %s", operation, name)
+	case errors.Is(err, sarama.ErrTopicAuthorizationFailed):
+		return hint.Wrap(err, "this needs the Read permission on the topic")
 	}
-	return end - max(of.start, earliest), ""
+	return err
 }
 
-func (d *Description) addPartitions(ctx context.Context, s *connection.Session, offsets map[topic.Partition]position, readers map[topic.Partition]string) {
-	for at := range readers {
-		if _, committed := offsets[at]; !committed {
-			offsets[at] = position{-1, -1}
-		}
+// DescribeLag describes the named groups, or all groups if names is empty. problems lists the details that
+// could not be fetched. It returns an error if a named group does not exist.
+func DescribeLag(ctx context.Context, s *connection.Session, names []string) (all []Description, problems []string, err error) {
+	if len(names) == 0 {
+		return describeAll(ctx, s)
 	}
-	read := d.view.With(func(p cluster.Partition) bool {
-		_, ok := offsets[topic.Partition{Topic: p.Topic, ID: p.ID}]
-		return ok
-	})
-	latest, failed := topic.Offsets(ctx, s, d.view, read, topic.Latest)
-	earliest, _ := topic.Offsets(ctx, s, d.view, read, topic.Earliest) // an unknown start offset is treated as 0
-	d.Partitions = []Partition{}
-	for at, offset := range offsets {
-		p := Partition{Topic: at.Topic, ID: at.ID, Committed: offset.start, Latest: -1, Lag: -1, Member: readers[at]}
-		end, known := latest[at]
-		switch {
-		case known:
-			p.Latest = end
-			p.Lag, p.Error = lag(offset, earliest[at], end)
+	all = make([]Description, len(names))
+	var reading errgroup.Group
+	reading.SetLimit(maxConcurrent)
+	for i, name := range names {
+		reading.Go(func() (err error) {
+			all[i], err = Describe(ctx, s, name)
+			return err
+		})
+	}
+	if err := reading.Wait(); err != nil {
+		return nil, nil, err
+	}
+	for _, d := range all {
+		problems = append(problems, d.Problems...)
+	}
+	return all, problems, nil
+}
+
+// maxConcurrent limits the operations that run at once, because each opens new connections.
+const maxConcurrent = 8
+
+func describeAll(ctx context.Context, s *connection.Session) (all []Description, problems []string, err error) {
+	view, err := s.View(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	c := s.Groups(ctx, view)
+	found, failed := c.ReadAll(ctx)
+	c.AddLag(ctx, found)
+	all = []Description{}
+	for _, g := range found {
+		if g.Err != nil {
+			problems = append(problems, fmt.Sprintf("group %s: %v", g.Name, g.Err))
+			continue
+		}
+		d := describe(g, view, c)
+		all, problems = append(all, d), append(problems, d.Problems...)
+	}
+	if offline := view.With(func(p cluster.Partition) bool { return p.Topic == "__consumer_offsets" && p.Offline() }); len(offline) > 0 {
+		problems = append(problems, "cannot list the groups of "+phrase.Count(len(offline), "offline partition")+" of __consumer_offsets")
+	}
+	slices.Sort(problems) // groups share partitions
+	return all, append(brokerProblems(failed), slices.Compact(problems)...), nil
+}
+
+func describe(g groups.Group, view cluster.View, c groups.Cluster) Description {
+	d := Description{
+		Name: g.Name, State: g.State, Protocol: g.Protocol, Coordinator: g.Coordinator,
+		Members: []Member{}, Partitions: make([]Partition, 0, len(g.Partitions)), view: view, cluster: c, group: g,
+	}
+	if g.Type == groups.Share || g.Type == groups.Streams {
+		d.Type = g.Type
+	}
+	if g.MembersErr != nil {
+		d.Problems = append(d.Problems, fmt.Sprintf("the members of group %s are unknown; this needs the Describe permission on all of its topics", g.Name))
+	}
+	for _, m := range g.Members {
+		d.Members = append(d.Members, Member{m.ID, m.Client, m.Host, len(m.Partitions)})
+	}
+	for _, p := range g.Partitions {
+		d.Partitions = append(d.Partitions, partitionOf(p))
+		if !p.Unsubscribed {
 			d.Lag += max(0, p.Lag)
-		case failed[at] != nil:
-			p.Error = failed[at].Error()
-			d.Problems = append(d.Problems, fmt.Sprintf("cannot fetch the end offset of %s-%d: %s", at.Topic, at.ID, p.Error))
-		default:
-			p.Error = "partition no longer exists"
 		}
-		d.Partitions = append(d.Partitions, p)
+		if p.Latest < 0 && !errors.Is(p.Err, groups.ErrDeleted) {
+			d.Problems = append(d.Problems, fmt.Sprintf("cannot fetch the end offset of %s: %v", p.Partition, p.Err))
+		}
 	}
-	slices.SortFunc(d.Partitions, func(a, b Partition) int {
-		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.ID, b.ID))
-	})
-	slices.Sort(d.Problems)
+	return d
+}
+
+func partitionOf(p groups.Partition) Partition {
+	shown := Partition{Topic: p.Topic, ID: p.ID, Committed: p.Committed, Latest: p.Latest, Lag: p.Lag, Expired: p.Expired, Unsubscribed: p.Unsubscribed}
+	if p.Stable < p.Latest {
+		shown.LastStable = new(p.Stable)
+	}
+	if p.Member != nil {
+		shown.Member = cmp.Or(p.Member.Client, p.Member.ID)
+	}
+	if p.Err != nil {
+		shown.Error = p.Err.Error()
+	}
+	return shown
 }

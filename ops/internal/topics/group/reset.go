@@ -4,15 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"math"
 	"slices"
 	"time"
 
-	"github.com/IBM/sarama"
-
-	"weir/ops/internal/connection"
-	"weir/ops/internal/topics/topic"
+	"weir/jobs/groups"
 	"weir/provision/hint"
-	"weir/provision/kafka/cluster"
+	"weir/provision/phrase"
+	"weir/provision/wire"
 )
 
 // Target specifies the position to reset a group to. Exactly one field must be set.
@@ -23,18 +23,20 @@ type Target struct {
 	Shift  *int64
 	// Time selects the first record at or after the given time.
 	Time *time.Time
+	// Saved has the offsets from a file.
+	Saved map[wire.Partition]int64
 }
 
 // Validate returns an error if the target is invalid.
 func (t Target) Validate() error {
 	n := 0
-	for _, set := range []bool{t.Earliest, t.Latest, t.Offset != nil, t.Shift != nil, t.Time != nil} {
+	for _, set := range []bool{t.Earliest, t.Latest, t.Offset != nil, t.Shift != nil, t.Time != nil, t.Saved != nil} {
 		if set {
 			n++
 		}
 	}
 	if n != 1 {
-		return errors.New("exactly one of --to-earliest, --to-latest, --to-offset, --to-time or --shift is required")
+		return errors.New("exactly one of --to-earliest, --to-latest, --to-offset, --to-time, --shift or --from-file is required")
 	}
 	if t.Offset != nil && *t.Offset < 0 {
 		return fmt.Errorf("invalid offset %d: must not be negative", *t.Offset)
@@ -49,6 +51,10 @@ type Move struct {
 	// Old is the previously committed offset, or -1 if the group had not committed one.
 	Old int64 `json:"old"`
 	New int64 `json:"new"`
+	// Reprocessed and Skipped are the numbers of retained offsets that the group will consume again, or never. Without a
+	// committed offset, Skipped counts from the start of the log.
+	Reprocessed int64 `json:"reprocessed,omitempty"`
+	Skipped     int64 `json:"skipped,omitempty"`
 	// Note explains why the new offset differs from the requested one.
 	Note string `json:"note,omitempty"`
 }
@@ -72,7 +78,7 @@ func (t Target) to(old int64, b bounds) (offset int64, note string, err error) {
 	case old < 0:
 		return 0, "", errors.New("there is no committed offset to shift")
 	default:
-		offset = old + *t.Shift
+		offset = old + min(*t.Shift, math.MaxInt64-old)
 	}
 	if clamped := min(max(offset, b.earliest), b.latest); clamped != offset {
 		return clamped, fmt.Sprintf("offset %d is out of range (earliest %d, latest %d)", offset, b.earliest, b.latest), nil
@@ -80,79 +86,90 @@ func (t Target) to(old int64, b bounds) (offset int64, note string, err error) {
 	return offset, "", nil
 }
 
-// Plan returns the moves that a reset would make, for the given topics or, by default, for every partition with
-// a committed offset. It fails if the offsets of any partition cannot be fetched.
-func (d Description) Plan(ctx context.Context, s *connection.Session, t Target, topics []string) ([]Move, error) {
-	old := map[topic.Partition]int64{}
-	for _, p := range d.Partitions {
-		old[topic.Partition{Topic: p.Topic, ID: p.ID}] = p.Committed
+// Plan returns the moves that a reset would make. By default, it covers all partitions of the group's topics, or of the saved
+// offsets. A shift leaves the partitions without a committed offset unchanged, and returns their names. Plan fails if the
+// offsets of any partition cannot be fetched.
+func (d Description) Plan(ctx context.Context, t Target, s Selection) (moves []Move, unchanged []string, err error) {
+	chosen, err := d.choose(t, s)
+	if err != nil {
+		return nil, nil, err
 	}
-	for _, name := range topics {
-		if len(d.view.Of(name)) == 0 {
-			return nil, d.view.NoTopic(name)
-		}
+	logs, failed := d.cluster.Logs(ctx, chosen)
+	var at map[wire.Partition]int64
+	if err = wire.JoinErrors(failed); err == nil && t.Time != nil {
+		at, err = d.cluster.OffsetsAt(ctx, chosen, max(0, t.Time.UnixMilli())) // negative times have special meanings
 	}
-	chosen := d.view.With(func(p cluster.Partition) bool {
-		_, committed := old[topic.Partition{Topic: p.Topic, ID: p.ID}]
-		return slices.Contains(topics, p.Topic) || len(topics) == 0 && committed
-	})
-	if len(chosen) == 0 {
-		return nil, hint.Wrap(errors.New("the group has no committed offsets"), "use --topic to select the topics to reset")
+	if err != nil {
+		return nil, nil, fmt.Errorf("fetch the offsets: %w", err)
 	}
-	earliest, failed := topic.Offsets(ctx, s, d.view, chosen, topic.Earliest)
-	latest, failedToo := topic.Offsets(ctx, s, d.view, chosen, topic.Latest)
-	at := map[topic.Partition]int64{}
-	var failedTime map[topic.Partition]error
-	if t.Time != nil {
-		at, failedTime = topic.Offsets(ctx, s, d.view, chosen, t.Time.UnixMilli())
-	}
-	var moves []Move
 	for _, p := range chosen {
-		key := topic.Partition{Topic: p.Topic, ID: p.ID}
-		for _, f := range []map[topic.Partition]error{failed, failedToo, failedTime} {
-			if f[key] != nil {
-				return nil, fmt.Errorf("fetch the offsets of %s: %w", p, f[key])
+		m, log := Move{Topic: p.Topic, ID: p.ID, Old: d.offset(p)}, logs[p]
+		if t.Saved != nil {
+			t.Offset = new(t.Saved[p])
+		}
+		if t.Shift != nil && m.Old < 0 && s[p.Topic] == nil {
+			unchanged = append(unchanged, p.String())
+			continue
+		}
+		if m.New, m.Note, err = t.to(m.Old, bounds{log.Earliest, log.Latest, at[p]}); err != nil {
+			return nil, nil, fmt.Errorf("partition %s: %w", p, err)
+		}
+		from := min(max(m.Old, log.Earliest), log.Latest)
+		m.Reprocessed, m.Skipped = max(0, from-m.New), max(0, m.New-from)
+		moves = append(moves, m)
+	}
+	if len(moves) == 0 {
+		return nil, nil, errors.New("there is no committed offset to shift")
+	}
+	return moves, unchanged, nil
+}
+
+// choose returns the partitions of a reset, in order.
+func (d Description) choose(t Target, s Selection) (chosen []wire.Partition, _ error) {
+	if err := d.check(s); err != nil {
+		return nil, err
+	}
+	switch {
+	case t.Saved != nil:
+		chosen = slices.SortedFunc(maps.Keys(t.Saved), wire.Partition.Compare)
+	case len(s) > 0:
+		for _, topic := range slices.Sorted(maps.Keys(s)) {
+			chosen = append(chosen, d.cluster.PartitionsOf(topic)...)
+		}
+	default:
+		for _, p := range d.group.Partitions {
+			if !errors.Is(p.Err, groups.ErrDeleted) {
+				chosen = append(chosen, p.Partition)
 			}
 		}
-		before, committed := old[key]
-		if !committed {
-			before = -1
-		}
-		to, note, err := t.to(before, bounds{earliest[key], latest[key], at[key]})
-		if err != nil {
-			return nil, fmt.Errorf("partition %s: %w", p, err)
-		}
-		moves = append(moves, Move{Topic: p.Topic, ID: p.ID, Old: before, New: to, Note: note})
 	}
-	return moves, nil
+	chosen = slices.DeleteFunc(chosen, func(p wire.Partition) bool { return !s.has(p) })
+	switch {
+	case len(chosen) == 0 && t.Saved != nil:
+		return nil, errors.New("the file has no offsets for the selected partitions")
+	case len(chosen) == 0:
+		return nil, hint.Wrap(errors.New("the group has no committed offsets"), "use --topic to select the topics to reset")
+	}
+	return chosen, d.check(byTopic(chosen, func(p wire.Partition) (string, int32) { return p.Topic, p.ID }))
 }
 
-// Reset commits the new offsets. Kafka rejects the commit if a consumer has joined in the meantime.
-func (d Description) Reset(ctx context.Context, s *connection.Session, moves []Move) error {
-	request := sarama.NewOffsetCommitRequest(s.Config(), d.Name)
-	for _, m := range moves {
-		request.AddBlockWithLeaderEpoch(m.Topic, m.ID, m.New, noEpoch, 0, "")
+// offset returns the group's committed offset for a partition, or -1.
+func (d Description) offset(p wire.Partition) int64 { return find(d.group, p).Committed }
+
+// find returns a group's position in a partition, which has no committed offset if the group does not consume the partition.
+func find(g groups.Group, p wire.Partition) groups.Partition {
+	i, found := slices.BinarySearchFunc(g.Partitions, p, func(a groups.Partition, b wire.Partition) int { return a.Compare(b) })
+	if !found {
+		return groups.Partition{Committed: groups.Unknown}
 	}
-	resp, err := connection.Query(ctx, s, d.coordinatorAddr, func(b *sarama.Broker) (*sarama.OffsetCommitResponse, error) {
-		return b.CommitOffset(request)
-	})
-	if err != nil {
-		return fmt.Errorf("commit offsets for group %s: %w", d.Name, err)
-	}
-	var errs []error
-	for _, m := range moves {
-		code, found := resp.Errors[m.Topic][m.ID]
-		switch {
-		case !found:
-			errs = append(errs, fmt.Errorf("%s-%d: the coordinator's response does not include this partition", m.Topic, m.ID))
-		case code == sarama.ErrUnknownMemberId || code == sarama.ErrRebalanceInProgress:
-			errs = append(errs, fmt.Errorf("%s-%d: a consumer joined the group during the reset: %w", m.Topic, m.ID, code))
-		case code != sarama.ErrNoError:
-			errs = append(errs, fmt.Errorf("%s-%d: %w", m.Topic, m.ID, code))
-		}
-	}
-	return errors.Join(errs...)
+	return g.Partitions[i]
 }
 
-// noEpoch means that the leader epoch of the preceding record is unknown.
-const noEpoch = -1
+// Effect describes the records that the moves skip and reprocess, as in "skips 1 record and reprocesses 0".
+func Effect(moves []Move) string {
+	var skipped, reprocessed int64
+	for _, m := range moves {
+		skipped, reprocessed = skipped+m.Skipped, reprocessed+m.Reprocessed
+	}
+	return fmt.Sprintf("skips %s and reprocesses %d", phrase.Count(skipped, "record"), reprocessed)
+}

@@ -1,6 +1,7 @@
 package group
 
 import (
+	"math"
 	"testing"
 	"time"
 )
@@ -23,6 +24,7 @@ func TestTarget_To(t *testing.T) {
 		{"a deleted offset", Target{Offset: at(int64(3))}, 50, b, 10, "offset 3 is out of range (earliest 10, latest 100)"},
 		{"shift backward", Target{Shift: at(int64(-20))}, 50, b, 30, ""},
 		{"shift past the end", Target{Shift: at(int64(70))}, 50, b, 100, "offset 120 is out of range (earliest 10, latest 100)"},
+		{"the largest shift", Target{Shift: at(int64(math.MaxInt64))}, 50, b, 100, "offset 9223372036854775807 is out of range (earliest 10, latest 100)"},
 		{"a time", Target{Time: at(time.UnixMilli(1))}, 50, b, 40, ""},
 		{"a time after the last record", Target{Time: at(time.UnixMilli(1))}, 50, bounds{10, 100, -1}, 100, "no records at or after that time; using the latest offset"},
 	} {

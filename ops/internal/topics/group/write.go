@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"weir/ops/internal/ui/table"
+	"weir/provision/hint"
 	"weir/provision/phrase"
 )
 
@@ -27,10 +28,14 @@ func WriteList(w io.Writer, list List, style table.Style) error {
 	return err
 }
 
-// Write writes a group's members, followed by its offsets and lag, as human-readable text.
+// Write writes a group's members, its offsets and lag, and its causes, as human-readable text.
 func Write(w io.Writer, d Description, style table.Style) error {
+	members := phrase.Count(len(d.Members), "member")
+	if d.group.MembersErr != nil {
+		members = "members unknown"
+	}
 	fmt.Fprintf(w, "%s %s: %s, %s, coordinator broker %d, lag %d\n", strings.TrimSpace(d.Type+" group"), table.Clean(d.Name), table.Clean(d.State),
-		phrase.Count(len(d.Members), "member"), d.Coordinator, d.Lag)
+		members, d.Coordinator, d.Lag)
 	if len(d.Members) > 0 {
 		t := table.Table{Style: style}
 		t.Head("MEMBER", "CLIENT", "HOST", "PARTITIONS")
@@ -42,11 +47,19 @@ func Write(w io.Writer, d Description, style table.Style) error {
 			return err
 		}
 	}
-	if len(d.Partitions) == 0 {
-		return nil
+	if len(d.Partitions) > 0 {
+		fmt.Fprintln(w)
+		if err := WriteLag(w, []Description{d}, style); err != nil {
+			return err
+		}
 	}
-	fmt.Fprintln(w)
-	return WriteLag(w, []Description{d}, style)
+	for _, c := range d.Causes {
+		fmt.Fprintf(w, "\n%s %s\n", style.Bad("cause:"), table.Clean(c.Message))
+		for _, next := range c.Next {
+			fmt.Fprintln(w, hint.Line(table.Printable(next)))
+		}
+	}
+	return nil
 }
 
 // WriteLag writes the offsets and lag of groups, with the largest lag first. A group with several partitions
@@ -66,7 +79,7 @@ func WriteLag(w io.Writer, all []Description, style table.Style) error {
 				t.BadRow(d.Name, name, number(p.Committed), end(p), "-", p.Error)
 				continue
 			}
-			t.Row(d.Name, name, number(p.Committed), number(p.Latest), number(p.Lag), orDash(p.Member))
+			t.Row(d.Name, name, number(p.Committed), number(p.Latest), number(p.Lag), orDash(p.Member)+notes(p))
 		}
 	}
 	if rows == 0 {
@@ -75,6 +88,24 @@ func WriteLag(w io.Writer, all []Description, style table.Style) error {
 	}
 	_, err := t.WriteTo(w)
 	return err
+}
+
+// notes returns the remarks on a partition's lag, in parentheses.
+func notes(p Partition) string {
+	var all []string
+	if p.Unsubscribed {
+		all = append(all, "no member subscribes; not in the total")
+	}
+	if p.Expired > 0 {
+		all = append(all, phrase.Count(p.Expired, "record")+" expired unread")
+	}
+	if p.LastStable != nil {
+		all = append(all, "open transaction; last stable offset "+number(*p.LastStable))
+	}
+	if len(all) == 0 {
+		return ""
+	}
+	return " (" + strings.Join(all, "; ") + ")"
 }
 
 // byLag orders partitions with unknown lag first, and the rest by descending lag.
@@ -90,14 +121,7 @@ func WriteMoves(w io.Writer, moves []Move, style table.Style) error {
 	t := table.Table{Style: style}
 	t.Head("PARTITION", "OLD", "NEW", "REPROCESSED", "SKIPPED")
 	for _, m := range moves {
-		again, skips := "-", "-"
-		switch {
-		case m.Old >= 0 && m.New < m.Old:
-			again = number(m.Old - m.New)
-		case m.Old >= 0 && m.New > m.Old:
-			skips = number(m.New - m.Old)
-		}
-		cells := []string{m.Topic + "-" + strconv.Itoa(int(m.ID)), number(m.Old), number(m.New), again, skips}
+		cells := []string{m.Topic + "-" + strconv.Itoa(int(m.ID)), number(m.Old), number(m.New), number(cmp.Or(m.Reprocessed, -1)), number(cmp.Or(m.Skipped, -1))}
 		if m.Note != "" {
 			cells = append(cells, m.Note)
 		}

@@ -30,24 +30,3 @@ idle   t-0        9          9    0    -
 		t.Errorf("got\n%swant\n%s", &out, want)
 	}
 }
-
-func TestLag_CountsOnlyRetainedRecords(t *testing.T) {
-	for _, c := range []struct {
-		name          string
-		of            position
-		earliest, end int64
-		want          int64
-		problem       string
-	}{
-		{"some are read", position{10, -1}, 0, 1000, 990, ""},
-		{"the rest was deleted", position{10, -1}, 1000, 1000, 0, ""},
-		{"some of the rest was deleted", position{10, -1}, 900, 1000, 100, ""},
-		{"nothing is committed", position{-1, -1}, 0, 1000, -1, ""},
-		{"the topic was recreated", position{10, -1}, 0, 2, -1, "beyond the log end offset"},
-		{"a share group with records acknowledged out of order", position{10, 3}, 0, 1000, 3, ""},
-	} {
-		if got, problem := lag(c.of, c.earliest, c.end); got != c.want || (problem == "") != (c.problem == "") || !strings.Contains(problem, c.problem) {
-			t.Errorf("%s: got %d, %q; want %d, %q", c.name, got, problem, c.want, c.problem)
-		}
-	}
-}

@@ -4,6 +4,7 @@ package traffic
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"sync"
@@ -97,18 +98,12 @@ func observe(ctx context.Context, s *connection.Session, view cluster.View, mete
 
 // committed returns the offsets of all groups whose coordinators respond.
 func committed(ctx context.Context, s *connection.Session, view cluster.View) (throughput.Commits, error) {
-	responses, failed := connection.QueryAll(ctx, s, view.Brokers, func(_ int32, b *sarama.Broker) (throughput.Commits, error) {
-		return throughput.Committed(b, s.Config().Version)
-	})
-	all := throughput.Commits{}
-	for _, commits := range responses {
-		maps.Copy(all, commits)
-	}
+	all, failed := s.Groups(ctx, view).ReadAll(ctx)
 	var errs []error
 	for _, id := range slices.Sorted(maps.Keys(failed)) {
-		errs = append(errs, failed[id])
+		errs = append(errs, fmt.Errorf("broker %d: %w", id, failed[id]))
 	}
-	return all, errors.Join(errs...)
+	return throughput.CommitsOf(all), errors.Join(errs...)
 }
 
 // Format formats bytes per second, as in "1.5 MiB/s".
