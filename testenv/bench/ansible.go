@@ -142,16 +142,21 @@ func (r rival) declare(c cluster, pack string) error {
 func (r rival) writeFiles(targets component) error {
 	for name, t := range targets {
 		for _, f := range t.State.AllFiles() {
-			path := filepath.Join(r.dir, "files", name, f.Path)
-			if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-				return err
-			}
-			if err := os.WriteFile(path, []byte(f.Content), 0o644); err != nil {
+			if err := r.writeFile(name, f.Path, f.Content); err != nil {
 				return err
 			}
 		}
 	}
 	return nil
+}
+
+// writeFile sets the content that the playbooks copy to a path on a machine.
+func (r rival) writeFile(machine, path, content string) error {
+	path = filepath.Join(r.dir, "files", machine, path)
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return err
+	}
+	return os.WriteFile(path, []byte(content), 0o644)
 }
 
 func inventoryHosts(c cluster) map[string]any {

@@ -55,6 +55,17 @@ func TestConfig_MatchesComparedCluster(t *testing.T) {
 			t.Errorf("ruled by %d: got mode %q with ZooKeeper %t, error %v", by, is.Kafka.Mode, is.ZooKeeper != nil, err)
 		}
 	}
+	for mode, version := range map[kafka.Mode]string{kafka.KRaft: kafka.Newest, kafka.ZooKeeper: kafka.DefaultVersion} {
+		r := roll{site: &site{cluster: c}, version: version, mode: mode, installed: setup{settings: draftedSettings}}
+		_, section, _ := strings.Cut(r.stackFile(), "  weir:cluster:\n")
+		is, err := program.Parse(program.Source{Stack: "bench", Root: t.TempDir(), Cluster: []byte(section), Exists: func(string) bool { return true }})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if k := is.Kafka; k.Version != version || (is.ZooKeeper == nil) != (mode == kafka.KRaft) || k.Config["replica.fetch.backoff.ms"] == "" {
+			t.Errorf("rolling restart of Kafka %s: got %+v with ZooKeeper %t", version, k, is.ZooKeeper != nil)
+		}
+	}
 	if got := cfg.Kafka.Config; got[retentionKey] != "24" || len(cfg.Machines) != 3 || len(cfg.Topics) != 1 || len(cfg.Jobs) != 0 {
 		t.Errorf("got %+v, want three machines, one topic, no jobs, and %s of 24", cfg, retentionKey)
 	}

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cenkalti/backoff/v5"
+
 	"weir/provision/kafka"
 	kafkacluster "weir/provision/kafka/cluster"
 	"weir/provision/remote"
@@ -15,7 +17,7 @@ import (
 	"weir/provision/zookeeper"
 )
 
-// This file measures the floor of an installation and of a rolling restart: the time that the services themselves need.
+// This file measures the floor of an installation: the time that the services themselves need.
 // It changes no file and checks nothing beforehand.
 
 const (
@@ -68,38 +70,6 @@ func (s *site) startFloor(ctx context.Context) (time.Duration, error) {
 	return time.Since(start), err
 }
 
-// restartFloor restarts the brokers one at a time, the controller last. After each, it waits until the broker serves requests
-// and all replicas are in sync. At the end, it restores the preferred leaders.
-func (s *site) restartFloor(ctx context.Context) (time.Duration, error) {
-	admin, err := newAdmin(s.brokers().Bootstrap())
-	if err != nil {
-		return 0, err
-	}
-	defer admin.Close()
-	start := time.Now()
-	v, err := admin.View(ctx)
-	if err != nil {
-		return 0, err
-	}
-	var order []int32 // a broker's ID is the index of its machine
-	for i := range s.machines {
-		order = append(order, (v.Controller+1+int32(i))%int32(len(s.machines)))
-	}
-	for _, id := range order {
-		if _, err := s.machines[id].Exec(ctx, "systemctl", "restart", kafka.Unit); err != nil {
-			return 0, err
-		}
-		if err := await(ctx, s.healthy(admin)); err != nil {
-			return 0, err
-		}
-		if err := await(ctx, func(ctx context.Context) error { return admin.PingBroker(ctx, id) }); err != nil {
-			return 0, err
-		}
-	}
-	err = await(ctx, admin.ElectPreferred)
-	return time.Since(start), err
-}
-
 // healthy returns the condition that all brokers are registered and all replicas are in sync.
 func (s *site) healthy(admin *kafkacluster.Admin) func(context.Context) error {
 	machines := map[int32]string{}
@@ -115,14 +85,14 @@ func (s *site) healthy(admin *kafkacluster.Admin) func(context.Context) error {
 	}
 }
 
-// await polls a condition until it holds. It does not use weir's own wait, whose pauses are part of the overhead.
+// await polls a condition until it holds or fails permanently. It does not use weir's own wait, whose pauses are part of the overhead.
 func await(ctx context.Context, condition func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, floorTimeout)
 	defer cancel()
 	for {
 		err := condition(ctx)
-		if err == nil {
-			return nil
+		if err == nil || errors.As(err, new(*backoff.PermanentError)) {
+			return err
 		}
 		if timeout.Pause(ctx, floorPoll) != nil {
 			return fmt.Errorf("the cluster did not become healthy: %w", err)

@@ -32,7 +32,7 @@ func measureKRaft(ctx context.Context, l *lab) (findings, error) {
 		pauses:   timing("Longest write pause during that restart: KRaft", 0),
 	}
 	zk := modeRows{modeZooKeeper, slower("… ZooKeeper", kraft.installs, 0), slower("… ZooKeeper", kraft.rolls, 0), slower("… ZooKeeper", kraft.pauses, 0)}
-	zk.installs.ratioOnly, zk.rolls.ratioOnly = true, true // the sections install and roll have these times
+	zk.installs.ratioOnly, zk.rolls.ratioOnly = true, true // the sections install and roll-zookeeper have these times
 	for _, rows := range alternate(kraft, zk) {
 		if err := k.installAndRoll(ctx, rows); err != nil {
 			return findings{}, err

@@ -146,7 +146,12 @@ func (s *site) prepareAnsible(ctx context.Context, dir string) error {
 // up applies the stack file to the site's machines and returns the duration of the whole command. changes
 // specifies whether it is expected to change anything.
 func (s *site) up(ctx context.Context, changes bool) (time.Duration, error) {
-	if err := os.WriteFile(filepath.Join(s.project.dir, "Pulumi."+stack+".yaml"), []byte(s.config()), 0o644); err != nil {
+	return s.apply(ctx, s.config(), changes)
+}
+
+// apply is like up, but for a given stack file.
+func (s *site) apply(ctx context.Context, stackFile string, changes bool) (time.Duration, error) {
+	if err := os.WriteFile(filepath.Join(s.project.dir, "Pulumi."+stack+".yaml"), []byte(stackFile), 0o644); err != nil {
 		return 0, err
 	}
 	output, took, err := s.ops(ctx, "up", "--yes", "--no-verify")
@@ -161,7 +166,10 @@ func (s *site) up(ctx context.Context, changes bool) (time.Duration, error) {
 }
 
 // reset wipes the machines and creates a fresh project.
-func (s *site) reset(ctx context.Context) error {
+func (s *site) reset(ctx context.Context) error { return s.resetTo(ctx, ".") }
+
+// resetTo is like reset, but the project uses the binaries of a given checkout.
+func (s *site) resetTo(ctx context.Context, checkout string) error {
 	s.installed = false
 	if err := wipe(ctx, s.machines); err != nil {
 		return err
@@ -169,7 +177,7 @@ func (s *site) reset(ctx context.Context) error {
 	if err := os.RemoveAll(s.project.dir); err != nil {
 		return err
 	}
-	p, err := newProject(s.project.dir)
+	p, err := newProjectOf(checkout, s.project.dir)
 	s.project = p
 	return err
 }

@@ -115,6 +115,7 @@ var sections = []section{
 	{"install", measureInstall},
 	{"noop", measureNoop},
 	{"roll", measureRoll},
+	{"roll-zookeeper", measureZooKeeperRoll},
 	{"kraft", measureKRaft},
 	{"migration", measureMigration},
 	{"metrics", measureMetrics},

@@ -47,17 +47,20 @@ type project struct {
 }
 
 // newProject sets up a project in dir, creating the directory if necessary.
-func newProject(dir string) (project, error) {
-	checkout, err := os.Getwd()
+func newProject(dir string) (project, error) { return newProjectOf(".", dir) }
+
+// newProjectOf is like newProject, but uses the binaries of a given checkout.
+func newProjectOf(checkout, dir string) (project, error) {
+	checkout, err := filepath.Abs(checkout)
 	if err != nil {
 		return project{}, err
 	}
-	file, err := os.ReadFile("Pulumi.yaml")
+	file, err := os.ReadFile(filepath.Join(checkout, "Pulumi.yaml"))
 	if err != nil {
 		return project{}, fmt.Errorf("%w; run the benchmark from the repository root", err)
 	}
 	for _, name := range []string{"bin/ops", "bin/pulumi-resource-weir", "bin/jobs"} {
-		if _, err := os.Stat(name); err != nil {
+		if _, err := os.Stat(filepath.Join(checkout, name)); err != nil {
 			return project{}, fmt.Errorf("%w; run `make build` first, or use `make bench`", err)
 		}
 	}
