@@ -62,13 +62,14 @@ func writeText(t *testing.T, file, text string) {
 	}
 }
 
-// declare writes the stack file with extra broker settings, each followed by a comma, and appends the sections
+// declare writes the stack file with extra broker settings, each followed by a comma and a space, and appends the sections
 // in rest.
 func (a outageCluster) declare(t *testing.T, broker, rest string) {
 	t.Helper()
-	keys := "      security: {}\n      heap: 400m\n      jvmOptions: " + quickJVM + " -XX:SharedArchiveFile=/var/cache/weir/kafka-4.4.0.jsa\n" +
-		"      config: {" + broker + "log.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 3}\n"
-	writeText(t, a.file, rewritten(t, a.written, "      security: {}\n", keys)+rest)
+	keys := "      security: {}\n      heap: 400m\n      jvmOptions: " + quickJVM + " -XX:SharedArchiveFile=/var/cache/weir/kafka-4.4.0.jsa\n"
+	settings := "        " + strings.ReplaceAll(broker, ", ", "\n        ") + "log.cleaner.dedupe.buffer.size: 4194304\n        offsets.topic.num.partitions: 3\n"
+	text := rewritten(t, a.written, "      config:\n", "      config:\n"+settings)
+	writeText(t, a.file, rewritten(t, text, "      security: {}\n", keys)+rest)
 }
 
 func (a outageCluster) ops(t *testing.T, code int, args ...string) string {

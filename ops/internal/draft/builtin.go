@@ -117,10 +117,12 @@ func declaredSubnets(p drive.Project, except string) (all []netip.Prefix) {
 // archivedClasses matches the JVM option for a class data sharing archive, which speeds up startup.
 var archivedClasses = regexp.MustCompile(` -XX:SharedArchiveFile=\S+`)
 
-// footprintSettings are the settings that reduce memory use and startup time in containers. By default, each
-// broker allocates 128 MB for log compaction and loads 100 offsets and transaction state partitions at every
-// start.
-var footprintSettings = []string{"log.cleaner.dedupe.buffer.size", "offsets.topic.num.partitions", "transaction.state.log.num.partitions"}
+// addedSettings are the settings that earlier versions did not generate. The first three reduce memory use and startup time in
+// containers: by default, each broker allocates 128 MB for log compaction and loads 100 offsets and transaction state
+// partitions at every start.
+var addedSettings = []string{
+	"log.cleaner.dedupe.buffer.size", "offsets.topic.num.partitions", "transaction.state.log.num.partitions", "replica.fetch.backoff.ms",
+}
 
 // legacySessionSettings are the settings that earlier versions generated for KRaft brokers.
 var legacySessionSettings = stack.Settings{"broker.heartbeat.interval.ms": "500", "broker.session.timeout.ms": "5000"}
@@ -142,7 +144,7 @@ func matchEarlierVersion(c *stack.Config, existing stack.Kafka, monitoring *stac
 			c.Kafka.Config[setting] = value
 		}
 	}
-	for _, setting := range footprintSettings {
+	for _, setting := range addedSettings {
 		if _, has := existing.Config[setting]; !has {
 			delete(c.Kafka.Config, setting)
 		}

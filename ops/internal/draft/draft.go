@@ -178,11 +178,18 @@ config:
       diskReserve: {{.}}
 {{- end}}
 {{- end -}}
-{{define "small" -}}
-log.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 3, transaction.state.log.num.partitions: 3
+{{define "backoff" -}}
+replica.fetch.backoff.ms: 100
 {{- end -}}
-{{define "quick" -}}
-{{if not .}}
+{{define "small" -}}
+log.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 3, transaction.state.log.num.partitions: 3, {{template "backoff"}}
+{{- end -}}
+{{define "tuning" -}}
+{{if .}}
+      config:
+        # Followers retry sooner after a leader change, which shortens the write pauses of a restart.
+        {{template "backoff"}}
+{{- else}}
       # Tuned for low memory use and fast startup. Remove jvmOptions before benchmarking.
       heap: 512m
       config: {{"{"}}{{template "small"}}{{"}"}}
@@ -232,9 +239,9 @@ log.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 3, transa
       security: {}
       {{- end}}
       {{- template "reserve" .DiskReserve}}
-      {{- template "quick" .Own}}
+      {{- template "tuning" .Own}}
 {{else if .Own}}    zookeeper: {}
-    kafka:{{if not .DiskReserve}} {}{{end}}{{template "reserve" .DiskReserve}}
+    kafka:{{template "reserve" .DiskReserve}}{{template "tuning" .Own}}
 {{else}}    # Tuned for low memory use and fast startup. Remove jvmOptions before benchmarking.
     zookeeper: {heap: 256m, jvmOptions: "-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:SharedArchiveFile=/var/cache/weir/kafka-3.9.2.jsa"}
     kafka:
