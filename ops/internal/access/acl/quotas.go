@@ -9,20 +9,16 @@ import (
 	"weir/provision/kafka/access"
 )
 
-// UndeclaredQuotas returns the cluster's quotas except the declared ones, which are keyed by the users' names in the stack file.
+// UndeclaredQuotas returns the cluster's quotas except the declared ones, which are keyed by the users' names in Kafka.
 func UndeclaredQuotas(ctx context.Context, s *connection.Session, declared map[string]map[string]float64) ([]access.Limits, error) {
 	admin, err := s.Admin(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer admin.Close()
-	known := map[string]map[string]float64{}
-	for name, quotas := range declared {
-		known[KafkaName(s.Cluster, name)] = quotas
-	}
 	all, err := admin.Quotas(ctx)
 	for _, l := range all {
-		maps.DeleteFunc(l.Quotas, func(name string, _ float64) bool { _, is := known[l.User][name]; return is })
+		maps.DeleteFunc(l.Quotas, func(name string, _ float64) bool { _, is := declared[l.User][name]; return is })
 	}
 	return slices.DeleteFunc(all, func(l access.Limits) bool { return len(l.Quotas) == 0 }), err
 }

@@ -74,15 +74,16 @@ const (
 	UndeclaredSetting = "no such setting (undeclared)"
 )
 
-// Quotas returns the last applied quotas, keyed by username.
+// Quotas returns the last applied quotas, keyed by the users' names in Kafka.
 func Quotas(resources []drive.Resource) map[string]map[string]float64 {
 	all := map[string]map[string]float64{}
 	for _, r := range resources {
 		var out struct {
+			Name    string
 			Applied struct{ Quotas map[string]float64 }
 		}
 		if text, err := json.Marshal(r.Outputs); err == nil && r.Type == "User" && json.Unmarshal(text, &out) == nil {
-			all[r.Name] = out.Applied.Quotas
+			all[out.Name] = out.Applied.Quotas
 		}
 	}
 	return all
