@@ -36,3 +36,14 @@ func Unmatched(patterns, names []string) []string {
 		return err == nil && slices.ContainsFunc(names, matches)
 	})
 }
+
+// repartitionTopic matches the repartition topics of Kafka Streams, including the subscription topics of foreign-key joins.
+var repartitionTopic = regexp.MustCompile(`(?i)-(repartition|subscription-(registration|response)(-\d+)?-topic)$`)
+
+// GapAdvice returns a clause to append to the report of a gap in a topic, or "".
+func GapAdvice(topic string) string {
+	if !repartitionTopic.MatchString(topic) {
+		return ""
+	}
+	return "; Kafka Streams purges its repartition topics and does not need their backup, so add this one to the backup's exclude"
+}

@@ -1,6 +1,7 @@
 package writer_test
 
 import (
+	"strings"
 	"testing"
 
 	"weir/jobs/backup/archive"
@@ -27,5 +28,17 @@ func TestWriter_Exclude(t *testing.T) {
 	}
 	if exclude("app-.*").In(archive.Excluded, "app-repartition") == nil {
 		t.Error("a new pattern did not end the generation")
+	}
+}
+
+func TestWriter_GapSuggestsExcludeForRepartitionTopics(t *testing.T) {
+	for topic, want := range map[string]bool{"app-words-repartition": true, "app-join-subscription-response-topic": true, "app-counts-changelog": false} {
+		b := backuptest.New()
+		log := b.Create(topic, 1, nil).Partitions[0]
+		b.Checkpoint(t)
+		log.Start, log.End = 5, 5
+		if got := b.Checkpoint(t).Incidents; len(got) != 1 || strings.Contains(got[0].Message, "exclude") != want {
+			t.Errorf("%s: got %v, want one incident that suggests exclude: %t", topic, got, want)
+		}
 	}
 }

@@ -313,5 +313,5 @@ func mergeGap(gaps []archive.Gap, gap archive.Gap) []archive.Gap {
 }
 
 func (w *Writer) reportGap(t *archive.Topic, gap archive.Gap) {
-	w.incident("topic %s: Kafka deleted %s before they were copied", t.Name, gap)
+	w.incident("topic %s: Kafka deleted %s before they were copied%s", t.Name, gap, archive.GapAdvice(t.Name))
 }

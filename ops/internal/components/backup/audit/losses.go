@@ -55,7 +55,7 @@ func (r Request) gaps(t *archive.Topic) (problems []string) {
 		return nil
 	}
 	for _, gap := range t.Gaps {
-		problems = append(problems, fmt.Sprintf("Kafka deleted %s before they were copied", gap))
+		problems = append(problems, fmt.Sprintf("Kafka deleted %s before they were copied%s", gap, archive.GapAdvice(t.Name)))
 	}
 	return problems
 }
