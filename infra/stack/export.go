@@ -16,6 +16,8 @@ import (
 type Existing struct {
 	// Topics omits the internal topics.
 	Topics []kafka.Topic
+	// Groups holds the IDs of the cluster's groups, which identify the internal topics of Kafka Streams applications.
+	Groups []string
 	Rules  []access.Rule
 	// Passwords maps usernames to their SCRAM mechanisms.
 	Passwords map[string][]string
@@ -48,6 +50,9 @@ func (c Config) Export(found Existing, prefixes ...string) (e Exported, err erro
 			d.Topics = append(d.Topics, t)
 		}
 	}
+	var notes []string
+	d.Topics, notes = topics.WithoutStreams(config.Config(c), d.Topics, slices.Concat(found.Groups, users.ApplicationIDs(config.Config(c)), users.ApplicationIDs(config.Config{Users: d.Users})))
+	e.Notes = append(e.Notes, notes...)
 	if e.Topics, e.Users = len(d.Topics), len(d.Users); e.Topics+e.Users > 0 {
 		e.Text, err = stackfile.IncludedFile(d)
 	}

@@ -29,6 +29,8 @@ func TestInclude_Confined(t *testing.T) {
 		{"encoded path", setting(`url: "file:///%65tc%252Fweir/x?100%"`), notAllowed},
 
 		{"own permissions", user(`read: ["shop.*"], write: [shop.a], groups: [shop], acls: [{allow: [All], transactionalIds: ["shop-*"]}]`), valid},
+		{"own applications", user("streams: [shop, shop.counts]"), valid},
+		{"application", user("streams: [bank]"), `streams: "bank"` + outside},
 		{"denial", user(`acls: [{deny: [All], topics: ["*"], cluster: true}]`), valid},
 		{"user", "users: {bank.app: {}}", `users["bank.app"]: "bank.app"` + outside},
 		{"subject", user("authentication: oauth, subject: bank"), `subject: "bank"` + outside},

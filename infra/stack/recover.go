@@ -1,6 +1,8 @@
 package stack
 
 import (
+	"slices"
+
 	kafkacomponent "weir/infra/internal/component/kafka"
 	"weir/infra/internal/component/topics"
 	"weir/infra/internal/component/users"
@@ -74,4 +76,16 @@ func (c Config) WithUsers(rules []access.Rule, passwords map[string][]string) Co
 // WithQuotas returns a copy of the config with the cluster's quotas applied to the users that WithUsers found.
 func (c Config) WithQuotas(all []access.Limits) Config {
 	return Config(users.WithQuotas(config.Config(c), all))
+}
+
+// Simplify removes the internal topics of Kafka Streams applications from the config, and moves the quotas that its users
+// share to defaultQuotas. Call it after adding the topics, users and quotas. groups holds the IDs of the cluster's groups.
+func (r *Recovered) Simplify(groups []string) {
+	c := users.WithDefaultQuotas(config.Config(r.Config))
+	if len(c.DefaultQuotas) > 0 {
+		r.Notes = append(r.Notes, "defaultQuotas was inferred from the quotas that the users share; it also applies to the users that you add")
+	}
+	var notes []string
+	c.Topics, notes = topics.WithoutStreams(c, c.Topics, slices.Concat(groups, users.ApplicationIDs(c)))
+	r.Config, r.Notes = Config(c), append(r.Notes, notes...)
 }

@@ -56,6 +56,8 @@ type clusterArgs struct {
 	Connect *ClusterConnect `pulumi:"connect"`
 	// Configures the container machines that weir creates.
 	Containers *ClusterContainers `pulumi:"containers"`
+	// Sets the per-broker quotas of every declared user, with the same names as a user's `quotas`, which override them. They do not apply to weir's own clients. It requires `kafka.security`.
+	DefaultQuotas map[string]float64 `pulumi:"defaultQuotas"`
 	// Installs a Hadoop file system on the same machines. Use `{}` for a NameNode on the first machine and a DataNode on every machine.
 	Hdfs *ClusterHDFS `pulumi:"hdfs"`
 	// Lists files that declare more topics, users and connectors, by their paths in the project directory. In a stack file, an entry of the form `{file: PATH, prefixes: [PREFIX]}` confines the file to names with those prefixes. The limits are 200 files and 4 MiB in total. See [Team files](docs/team-files.md).
@@ -100,6 +102,8 @@ type ClusterArgs struct {
 	Connect ClusterConnectPtrInput
 	// Configures the container machines that weir creates.
 	Containers ClusterContainersPtrInput
+	// Sets the per-broker quotas of every declared user, with the same names as a user's `quotas`, which override them. They do not apply to weir's own clients. It requires `kafka.security`.
+	DefaultQuotas pulumi.Float64MapInput
 	// Installs a Hadoop file system on the same machines. Use `{}` for a NameNode on the first machine and a DataNode on every machine.
 	Hdfs ClusterHDFSPtrInput
 	// Lists files that declare more topics, users and connectors, by their paths in the project directory. In a stack file, an entry of the form `{file: PATH, prefixes: [PREFIX]}` confines the file to names with those prefixes. The limits are 200 files and 4 MiB in total. See [Team files](docs/team-files.md).

@@ -6431,6 +6431,8 @@ type ClusterUser struct {
 	Quotas map[string]float64 `pulumi:"quotas"`
 	// Lists the topics that the user may consume from.
 	Read []string `pulumi:"read"`
+	// Lists the `application.id` of each Kafka Streams application that the user runs. The user may join that group, and use the topics and transactional IDs that start with the ID and a hyphen. See [Kafka Streams](docs/next-to-kafka.md#kafka-streams).
+	Streams []string `pulumi:"streams"`
 	// The value of the principal claim in the tokens of a user with `authentication: oauth`. Defaults to the user's name.
 	Subject *string `pulumi:"subject"`
 	// Excludes the client certificates of a user with `authentication: mtls` from the expiry metrics and alerts. `ops export` sets it, because monitoring covers only the certificates from `ops env --client`.
@@ -6462,6 +6464,8 @@ type ClusterUserArgs struct {
 	Quotas pulumi.Float64MapInput `pulumi:"quotas"`
 	// Lists the topics that the user may consume from.
 	Read pulumi.StringArrayInput `pulumi:"read"`
+	// Lists the `application.id` of each Kafka Streams application that the user runs. The user may join that group, and use the topics and transactional IDs that start with the ID and a hyphen. See [Kafka Streams](docs/next-to-kafka.md#kafka-streams).
+	Streams pulumi.StringArrayInput `pulumi:"streams"`
 	// The value of the principal claim in the tokens of a user with `authentication: oauth`. Defaults to the user's name.
 	Subject pulumi.StringPtrInput `pulumi:"subject"`
 	// Excludes the client certificates of a user with `authentication: mtls` from the expiry metrics and alerts. `ops export` sets it, because monitoring covers only the certificates from `ops env --client`.
@@ -6545,6 +6549,11 @@ func (o ClusterUserOutput) Quotas() pulumi.Float64MapOutput {
 // Lists the topics that the user may consume from.
 func (o ClusterUserOutput) Read() pulumi.StringArrayOutput {
 	return o.ApplyT(func(v ClusterUser) []string { return v.Read }).(pulumi.StringArrayOutput)
+}
+
+// Lists the `application.id` of each Kafka Streams application that the user runs. The user may join that group, and use the topics and transactional IDs that start with the ID and a hyphen. See [Kafka Streams](docs/next-to-kafka.md#kafka-streams).
+func (o ClusterUserOutput) Streams() pulumi.StringArrayOutput {
+	return o.ApplyT(func(v ClusterUser) []string { return v.Streams }).(pulumi.StringArrayOutput)
 }
 
 // The value of the principal claim in the tokens of a user with `authentication: oauth`. Defaults to the user's name.

@@ -52,6 +52,9 @@ type Config struct {
 	// Users maps each username to its permissions in a secured cluster. weir generates a password for each user
 	// unless the secret `password.NAME` is set.
 	Users map[string]User `yaml:"users" json:",omitempty"`
+	// DefaultQuotas sets the per-broker quotas of every declared user, with the same names as a user's `quotas`, which
+	// override them. They do not apply to weir's own clients. It requires `kafka.security`.
+	DefaultQuotas map[string]float64 `yaml:"defaultQuotas" json:",omitempty"`
 	// Jobs lists the programs that run on the machines.
 	Jobs []Job `yaml:"jobs"`
 	// Include lists files that declare more topics, users and connectors, by their paths in the project directory.
@@ -760,6 +763,9 @@ type User struct {
 	Read []string `yaml:"read"`
 	// Groups lists the consumer groups that the user may join.
 	Groups []string `yaml:"groups"`
+	// Streams lists the `application.id` of each Kafka Streams application that the user runs. The user may join that group,
+	// and use the topics and transactional IDs that start with the ID and a hyphen. See [Kafka Streams](../next-to-kafka.md#kafka-streams).
+	Streams []string `yaml:"streams" json:",omitempty"`
 	// ACLs holds additional rules for permissions that the lists above do not cover.
 	ACLs []ACL `yaml:"acls" json:",omitempty"`
 	// Quotas sets per-broker quotas by their Kafka names: `producer_byte_rate`, `consumer_byte_rate`,

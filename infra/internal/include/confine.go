@@ -10,6 +10,7 @@ import (
 	"gopkg.in/yaml.v3"
 
 	"weir/infra/internal/config"
+	"weir/provision/kafka/access"
 	"weir/provision/problem"
 )
 
@@ -142,6 +143,9 @@ func (k *checker) user(name string, u config.User) {
 	k.names(at+".read", u.Read...)
 	k.names(at+".write", u.Write...)
 	k.names(at+".groups", u.Groups...)
+	for _, id := range u.Streams { // the prefix shop. allows the name shop, but not the topics shop-*
+		k.names(at+".streams", id, access.StreamsPrefix(id)+"*")
+	}
 	for i, acl := range u.ACLs {
 		if len(acl.Allow) == 0 { // a denial restricts only this user
 			continue

@@ -58,7 +58,7 @@ func (at position) child(key string) position {
 }
 
 // coveredByACLs lists the keys whose changes compareACLs reports more precisely.
-var coveredByACLs = []string{"User.read", "User.write", "User.groups", "User.acls"}
+var coveredByACLs = []string{"User.read", "User.write", "User.groups", "User.streams", "User.acls"}
 
 func (w *walker) section(parent position, was, now reflect.Value) {
 	for _, f := range config.Fields(was.Type()) {

@@ -31,7 +31,7 @@ var classes = map[string][]string{
 	"harmless, data":    {"Config: topics", "ZooKeeper: members", "Kafka: brokers controllers voters", "HDFS: dataNodes replication", "Monitoring: machines", "Topic: replicationFactor"},
 	"harmless, refused": {"Topic: partitions"},
 	"access": {
-		"Config: users", "Machine: sshAddress port user hostKey",
+		"Config: users defaultQuotas", "Machine: sshAddress port user hostKey",
 		"SSH: user port privateKeyFile passphraseFile agent config knownHosts insecureIgnoreHostKey jump", "Jump: address port user privateKeyFile hostKey jump",
 		"ZooKeeper: clientPort peerPort electionPort user configDir",
 		"Kafka: version port listeners externalListeners secrets tls security bind user configDir release plugins",
@@ -40,7 +40,7 @@ var classes = map[string][]string{
 		"Release: archive sha256", "Plugin: name maven archive sha256 exclude isolated",
 		"Connect: port plugins", "Connector: secrets read write", "MirrorSource: tls caCertificate user password mechanism certificate",
 		"Backup: accessKeyId instanceRole port", "Monitoring: alertmanager", "TopicRules: namePattern minReplicationFactor maxPartitions maxRetention exempt",
-		"User: authentication subject unmonitored write read groups acls quotas", "ACL: allow deny topics groups transactionalIds cluster hosts",
+		"User: authentication subject unmonitored write read groups streams acls quotas", "ACL: allow deny topics groups transactionalIds cluster hosts",
 		"Job: kind topic http jar class packages", "HTTP: port access",
 	},
 	"access, data":        {"Config: zookeeper kafka hdfs spark connect monitoring", "Connect: connectors mirrors", "Config: machines backups jobs"},

@@ -31,6 +31,7 @@ A topic or group name that ends in * is a prefix pattern.`,
 	c.Flags().StringSliceVar(&u.Write, "write", nil, "`topics` that the user may produce to")
 	c.Flags().StringSliceVar(&u.Read, "read", nil, "`topics` that the user may consume from")
 	c.Flags().StringSliceVar(&u.Groups, "group", nil, "consumer `groups` that the user may join")
+	c.Flags().StringSliceVar(&u.Streams, "streams", nil, "`IDs` of the Kafka Streams applications that the user runs")
 	c.RunE = func(_ *cobra.Command, args []string) error { return a.addUser(args[0], u) }
 	return c
 }

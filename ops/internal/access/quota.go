@@ -26,7 +26,8 @@ func (a commands) deleteQuotasCommand() *cobra.Command {
 		Short: "Delete quotas that are not declared in the stack file",
 		Long: `Delete the undeclared quotas that ops drift lists, or only the quotas of one entity.
 
-To delete a declared quota, remove it from the stack file and run ops up.`,
+To delete a declared quota, including one from defaultQuotas, remove it from the stack file and run
+ops up.`,
 		Example: `  ops quota delete --dry-run
   ops quota delete shop
   ops quota delete 'client-id etl'`,

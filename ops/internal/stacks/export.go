@@ -31,7 +31,8 @@ func (a commands) exportCommand() *cobra.Command {
 		Short: "Declare the cluster's undeclared topics and users in a new included file",
 		Long: `Write the topics and users that exist in the cluster, but are not declared, to a new file in the project,
 and list that file under include in the stack file. Topics keep their settings, and users their ACLs
-and quotas. The cluster is not changed, and an existing file is never overwritten.
+and quotas. The internal topics of Kafka Streams applications are skipped. The cluster is not changed,
+and an existing file is never overwritten.
 
 The next ops up starts to manage them. The command lists any ACLs that cannot be declared, and
 anything that ops up will add.`,
@@ -118,8 +119,8 @@ func (a commands) existing(ctx context.Context, config stack.Config) (found stac
 		}
 		defer admin.Close()
 		custom := len(config.Kafka.Listeners) > 0 && config.Kafka.Config["authorizer.class.name"] != ""
-		live, err := readLiveState(ctx, admin, s.Cluster.Kafka.Closed() || custom)
-		found = stack.Existing{Topics: live.topics, Rules: live.rules, Passwords: live.passwords, Quotas: live.quotas}
+		live, err := readLiveState(ctx, s, admin, s.Cluster.Kafka.Closed() || custom)
+		found = stack.Existing{Topics: live.topics, Groups: live.groups, Rules: live.rules, Passwords: live.passwords, Quotas: live.quotas}
 		return err
 	})
 	return found, err

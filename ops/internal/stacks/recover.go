@@ -197,6 +197,7 @@ func (a commands) addLiveState(ctx context.Context, p drive.Project, d draft.Dra
 	var missing []string
 	found.Config, missing = found.Config.WithTopics(live.topics)
 	found.Config = found.Config.WithUsers(live.rules, live.passwords).WithQuotas(live.quotas)
+	found.Simplify(live.groups)
 	for _, name := range missing {
 		found.Notes = append(found.Notes, fmt.Sprintf("topic %s is required by a job but does not exist; the next `ops up` will create it", name))
 	}
@@ -207,6 +208,7 @@ func (a commands) addLiveState(ctx context.Context, p drive.Project, d draft.Dra
 type liveState struct {
 	view      cluster.View
 	topics    []kafka.Topic
+	groups    []string
 	rules     []access.Rule
 	passwords map[string][]string
 	quotas    []access.Limits
@@ -238,11 +240,11 @@ func (a commands) queryLiveState(ctx context.Context, p drive.Project, d draft.D
 		return live, err
 	}
 	defer admin.Close()
-	return readLiveState(ctx, admin, session.Cluster.Kafka.Closed())
+	return readLiveState(ctx, session, admin, session.Cluster.Kafka.Closed())
 }
 
 // readLiveState reads the cluster metadata, the topics that are not internal and, if withUsers is true, the users.
-func readLiveState(ctx context.Context, admin *cluster.Admin, withUsers bool) (live liveState, err error) {
+func readLiveState(ctx context.Context, s *connection.Session, admin *cluster.Admin, withUsers bool) (live liveState, err error) {
 	if live.view, err = admin.View(ctx); err != nil {
 		return live, err
 	}
@@ -250,6 +252,12 @@ func readLiveState(ctx context.Context, admin *cluster.Admin, withUsers bool) (l
 	for _, partition := range live.view.Partitions {
 		if !internaltopic.Reserved(partition.Topic) && partition.Topic != verify.ProbeTopic {
 			names = append(names, partition.Topic)
+		}
+	}
+	if slices.ContainsFunc(names, access.IsStreamsTopic) {
+		groups, _ := s.Groups(ctx, live.view).List(ctx) // Kafka 0.8 cannot list groups, and a note names the topics without a known group
+		for _, g := range groups {
+			live.groups = append(live.groups, g.Name)
 		}
 	}
 	if live.topics, err = admin.Topics(ctx, slices.Compact(names)...); err != nil || !withUsers {

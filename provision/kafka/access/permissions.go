@@ -12,7 +12,9 @@ type Permissions struct {
 	Write, Read, Groups []string
 	// Transactions lists the transactional IDs that the user can produce with.
 	Transactions []string
-	Rules        []Rules
+	// Streams lists the IDs of the Kafka Streams applications that the user runs.
+	Streams []string
+	Rules   []Rules
 }
 
 // Rules allows or denies arbitrary operations on resources, for cases that the shorthand fields of [Rights] do
@@ -36,6 +38,9 @@ func (r Permissions) ACLs() []ACL {
 		for _, name := range granted.names {
 			all = append(all, newACL(granted.resource, name, granted.operation, false, Anywhere))
 		}
+	}
+	for _, id := range r.Streams {
+		r.Rules = slices.Concat(r.Rules, streamsRules(id))
 	}
 	for _, rules := range r.Rules {
 		all = append(all, rules.acls()...)

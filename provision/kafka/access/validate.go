@@ -2,6 +2,8 @@ package access
 
 import (
 	"fmt"
+	"maps"
+	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -35,22 +37,34 @@ func ValidateName(name string) error {
 // Validate returns all problems with a user's declared permissions and quotas. Problem paths follow the stack
 // file, such as write[0] or acls[1].topics[0]. networks has the same meaning as in [ValidateHost].
 func Validate(r Permissions, quotas map[string]float64, networks bool) problem.List {
-	var p problem.List
+	p := ValidateQuotas("quotas", quotas)
 	validateTopicPatterns("write", r.Write, &p)
 	validateTopicPatterns("read", r.Read, &p)
 	validatePatterns("groups", r.Groups, &p)
 	for i, rules := range r.Rules {
 		rules.validate(fmt.Sprintf("acls[%d]", i), networks, &p)
 	}
-	for name, limit := range quotas {
-		switch {
-		case !slices.Contains(Quotas(), name):
-			p.Add("quotas."+name, "unknown user quota; %s", nearest(name, Quotas()))
-		case limit <= 0:
-			p.Add("quotas."+name, "must be greater than 0, got %v; omit it for no limit", limit)
+	for i, id := range r.Streams {
+		if err := ValidateApplication(id); err != nil {
+			p.Add(fmt.Sprintf("streams[%d]", i), "%v", err)
 		}
 	}
 	slices.SortFunc(p, func(a, b problem.Problem) int { return strings.Compare(a.Path, b.Path) })
+	return p
+}
+
+// ValidateQuotas returns all problems with the quotas that are declared at a path.
+func ValidateQuotas(path string, quotas map[string]float64) (p problem.List) {
+	for _, name := range slices.Sorted(maps.Keys(quotas)) {
+		switch limit := quotas[name]; {
+		case !slices.Contains(Quotas(), name):
+			p.Add(path+"."+name, "unknown user quota; %s", nearest(name, Quotas()))
+		case limit <= 0:
+			p.Add(path+"."+name, "must be greater than 0, got %v; omit it for no limit", limit)
+		case strings.HasSuffix(name, "_byte_rate") && limit != math.Trunc(limit):
+			p.Add(path+"."+name, "must be a whole number of bytes per second, got %v", limit)
+		}
+	}
 	return p
 }
 

@@ -36,7 +36,7 @@ func (comp Component) declareUsers(d *declare.Declaration) error {
 			args.PasswordPort, args.Authority = pulumi.IntPtr(d.Config.Kafka.Security.Port), d.Brokers.Trust
 			args.Password = declare.Secret(d.Config.Passwords[u.Name].Reveal())
 		}
-		args.Quotas = quotas(d.Config.Users[u.Name].Quotas)
+		args.Quotas = quotas(effectiveQuotas(d.Config, u.Name))
 		user, err := weir.NewUser(d.Context, d.Name(resourceName(u)), args, d.OptionsIn(d.Brokers)...)
 		if err != nil {
 			return err

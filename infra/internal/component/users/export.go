@@ -110,7 +110,7 @@ func renamed(found, taken map[string]config.User) map[string]config.User {
 	return found
 }
 
-// pendingChanges describes the deny ACLs and passwords that ops up would add to the users of c.
+// pendingChanges describes the deny ACLs, quotas and passwords that ops up would add to the users of c.
 func pendingChanges(c config.Config, found Found) (notes []string) {
 	exists := map[access.Rule]bool{}
 	for _, r := range found.Rules {
@@ -123,6 +123,9 @@ func pendingChanges(c config.Config, found Found) (notes []string) {
 		})
 		if len(missing) > 0 {
 			notes = append(notes, fmt.Sprintf("`ops up` will add %s to user %s, to keep its wildcards away from weir's own topics and groups", phrase.Count(len(missing), "deny ACL"), name))
+		}
+		if len(effectiveQuotas(c, name)) > len(c.Users[name].Quotas) {
+			notes = append(notes, "`ops up` will apply defaultQuotas to user "+name)
 		}
 		if u.Password && len(found.Passwords[name]) == 1 {
 			notes = append(notes, fmt.Sprintf("`ops up` will add a second password to user %[1]s, unless you first store the current one with `ops secret set %[2]s%[1]s`", name, config.KeyPassword))

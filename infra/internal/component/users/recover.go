@@ -26,8 +26,9 @@ func With(c config.Config, rules []access.Rule, passwords map[string][]string) c
 			acls[name] = append(acls[name], r.ACL)
 		}
 	}
+	ids := ApplicationIDs(c)
 	for name, has := range acls {
-		acls[name] = access.WithoutDenials(name, has, mirrorTopics(c)...)
+		acls[name], ids = access.WithoutDenials(name, has, mirrorTopics(c)...), append(ids, access.Applications(has)...)
 	}
 	c.Users = nil
 	managed := c.Kafka != nil && c.Kafka.Security != nil
@@ -38,7 +39,7 @@ func With(c config.Config, rules []access.Rule, passwords map[string][]string) c
 		case managed && oauth && subject != "" && access.ValidateSubject(subject) == nil:
 			subjects = append(subjects, subject)
 		case access.ValidateName(name) == nil:
-			u := withACLs(has)
+			u := withApplications(has, ids)
 			if managed && len(passwords[name]) == 0 {
 				u.Authentication = access.MTLS
 			}
@@ -46,7 +47,7 @@ func With(c config.Config, rules []access.Rule, passwords map[string][]string) c
 		}
 	}
 	for _, subject := range slices.Sorted(slices.Values(subjects)) {
-		name, u := nameFor(subject, c.Users), withACLs(acls[access.OAuthName(subject)])
+		name, u := nameFor(subject, c.Users), withApplications(acls[access.OAuthName(subject)], ids)
 		if u.Authentication = access.OAuth; name != subject {
 			u.Subject = subject
 		}

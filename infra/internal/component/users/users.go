@@ -49,7 +49,7 @@ func authorizes(c config.Config) bool {
 }
 
 func accessRights(u config.User) access.Permissions {
-	r := access.Permissions{Write: u.Write, Read: u.Read, Groups: u.Groups}
+	r := access.Permissions{Write: u.Write, Read: u.Read, Groups: u.Groups, Streams: u.Streams}
 	for _, a := range u.ACLs {
 		r.Rules = append(r.Rules, access.Rules(a))
 	}

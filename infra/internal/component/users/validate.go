@@ -17,6 +17,7 @@ import (
 
 // Validate validates the users. The rules for names and permissions are in package access.
 func (Component) Validate(c *validate.Checker) {
+	validateDefaultQuotas(c)
 	if len(c.Config.Users) > 0 && !secured(*c.Config) {
 		first := config.JoinPath("users", slices.Min(slices.Collect(maps.Keys(c.Config.Users))))
 		c.Add(c.SectionOrEntry("users", first), "requires a secured cluster, but this cluster does not enforce ACLs; %s", enableAuthHint(c))
@@ -33,6 +34,7 @@ func (Component) Validate(c *validate.Checker) {
 			c.Add(path+"."+p.Path, "%s", p.Message)
 		}
 	}
+	validateApplications(c)
 	for _, name := range slices.Sorted(maps.Keys(c.Config.Passwords)) {
 		if _, declared := c.Config.Users[name]; !declared {
 			advice := "declare the user, or remove weir:" + config.KeyPassword + name + " from the stack file"
@@ -88,9 +90,9 @@ func enableAuthHint(c *validate.Checker) string {
 	return "add kafka.tls: {} and kafka.security: {}"
 }
 
-// Warn warns about probable typos in the users' permissions.
+// Warn warns about probable mistakes in the users' permissions.
 func (Component) Warn(c config.Config, w *component.Warnings) {
-	w.Permissions = append(w.Permissions, topicTypoWarnings(c)...)
+	w.Permissions = slices.Concat(w.Permissions, topicTypoWarnings(c), coveredTopicWarnings(c))
 }
 
 // topicTypoWarnings warns about permissions on undeclared topics whose names are close to a declared one.
