@@ -33,7 +33,8 @@ func (a commands) doctorCommand() *cobra.Command {
 		Short: "Diagnose problems with this host, the stack, the machines and the brokers",
 		Long: `Check this host, the stack, and the connections to each machine and to the brokers, and run the
 read-only checks of "ops verify". Problems are listed in the order in which to fix them, each with a
-suggested fix.
+suggested fix. In a secured cluster, it also lists the requests that were denied in the last hour, and
+the lines of the stack file that would allow them.
 
 This command makes no changes and works even when other commands fail. It exits with 0 if no
 problems are found, and with 10 otherwise.`,
@@ -126,6 +127,7 @@ func (a commands) diagnoseCluster(ctx context.Context, r *doctor.Report, s *conn
 	facts.Roll = <-roll
 	r.Unfinished(procedure.Observe(facts))
 	r.Remaining(checks, found.Health)
+	r.DeniedRequests(ctx, s, found.Machines)
 }
 
 // loadCluster returns the cluster description from the inventory file, the stack's state or the stack file, in

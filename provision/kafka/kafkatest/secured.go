@@ -15,6 +15,7 @@ import (
 	"weir/provision/certificate"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/loglevel"
 	"weir/testenv/child"
 )
 
@@ -33,6 +34,8 @@ type SecuredBroker struct {
 	KeyFile string
 	// Software is the directory of the Kafka installation.
 	Software string
+	// Log is the file with the broker's errors and denials, in the format of a deployed broker.
+	Log string
 	// Restart kills the broker and starts it again.
 	Restart func()
 }
@@ -90,12 +93,15 @@ listener.name.passwords.scram-sha-256.sasl.jaas.config=org.apache.kafka.common.s
 `, ports[0], ports[1], ports[2], dir, ports[3])+strings.Join(settings, "\n"))
 	java := []string{"-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", software + "/libs/*"}
 	run(t, "java", append(java, "kafka.tools.StorageTool", "format", "--config", dir+"/server.properties", "--cluster-id", "d2VpciBjbG9zZWQgdGVzdA")...)
+	write(t, dir+"/log4j2.properties", loglevel.Log4j2.Render(map[string]string{loglevel.Root: "ERROR", "kafka.authorizer.logger": "INFO"}))
+	java = append(java, "-Dlog4j2.configurationFile="+dir+"/log4j2.properties")
 	broker := func() (stop func()) {
 		return start(t, dir+"/broker.log", exec.Command("java", append(java, "kafka.Kafka", dir+"/server.properties")...))
 	}
 	stop := broker()
 	c := SecuredBroker{Open: fmt.Sprintf("127.0.0.1:%d", ports[0]), Passwords: fmt.Sprintf("127.0.0.1:%d", ports[1]), CA: ca.Certificate, Issuer: ca, KeyFile: dir + "/key.pem", Software: software}
 	c.Certificates = fmt.Sprintf("127.0.0.1:%d", ports[3])
+	c.Log = dir + "/broker.log"
 	version := kafka.VersionOrDefault(release).In(kafka.KRaft)
 	c.Admin, err = cluster.NewAdmin([]string{c.Open}, version, nil, nil)
 	must(t, err)

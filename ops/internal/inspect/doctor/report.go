@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"weir/ops/internal/access/denial"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/ops/internal/ui/table"
 	"weir/provision/hint"
@@ -51,6 +52,8 @@ type Report struct {
 	UnappliedEdits []string `json:"unappliedEdits,omitempty"`
 	// Health is the result of the read-only checks of ops verify. It is omitted if the cluster is unknown.
 	Health *report.Health `json:"health,omitempty"`
+	// Denials lists the most frequent requests that were denied in the last hour, and that the ACLs still deny.
+	Denials []denial.Denial `json:"denials,omitempty"`
 
 	// wrongMounts lists the machines with a data directory that is not on its disk, and fullDisks the machines with a full one.
 	wrongMounts, fullDisks []string
@@ -157,6 +160,7 @@ func Write(w io.Writer, r Report, style table.Style) error {
 			fmt.Fprintf(&out, "%s %s: %s\n", f.Part, f.Subject, table.Clean(f.Fix))
 		}
 	}
+	out.WriteString(grants(r.Denials))
 	if r.Health != nil {
 		fmt.Fprintln(&out, r.Health.Line(style))
 	}
@@ -165,6 +169,8 @@ func Write(w io.Writer, r Report, style table.Style) error {
 		fmt.Fprintf(&out, "%s found; apply the fixes in the order listed\n", phrase.Count(bad, "problem"))
 	case slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Part == "stack" && f.Subject == "run" }):
 		out.WriteString("no check failed, but a change has not finished; see above\n")
+	case len(r.Denials) > 0:
+		out.WriteString("no check failed, but clients were denied; see above\n")
 	default:
 		out.WriteString("no problems found\n")
 	}

@@ -1,0 +1,95 @@
+// Package denial summarizes the requests that Kafka's authorizer has denied, and works out how to allow them.
+//
+// The brokers' log is untrusted. A client chooses the names in its requests, and with a line break in a name, it can add a
+// line that cannot be told from a real one. A summary is therefore checked against the cluster's ACLs, and suggests only
+// narrow permissions for declared users.
+package denial
+
+import (
+	"context"
+	_ "embed"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"weir/provision/kafka/access"
+	"weir/provision/remote"
+)
+
+// Logger is the logger that records denials, at the level INFO.
+const Logger = "kafka.authorizer.logger"
+
+//go:embed journal.sh
+var journalScript string
+
+// Entry is one denial in a log.
+type Entry struct {
+	Time time.Time
+	// User is the name in the principal.
+	User    string
+	Request access.ACL
+}
+
+// Log holds the denials that one machine has logged in the last hour.
+type Log struct {
+	Entries []Entry
+	// Unreadable counts the lines that mention a denial in another format. Truncated is true if only the newest lines were read.
+	Unreadable int
+	Truncated  bool
+}
+
+// Read reads the denials from the journals of the given units.
+func Read(ctx context.Context, on remote.Runner, units []string) (Log, error) {
+	options := []string{"--since=-1h"}
+	for _, unit := range units {
+		options = append(options, "--unit="+unit)
+	}
+	out, err := on.Run(ctx, remote.Script{Step: "read the denials", Text: "set -- " + remote.QuoteAll(options...) + "\n" + journalScript, Root: true})
+	if err != nil {
+		return Log{}, err
+	}
+	log := Log{Truncated: true}
+	for line := range strings.Lines(string(out.Stdout)) {
+		line = strings.TrimSuffix(line, "\n")
+		switch entry, ok := parse(line); {
+		case ok:
+			log.Entries = append(log.Entries, entry)
+		case line == "end":
+			log.Truncated = false
+		case line == "failed":
+			return Log{}, fmt.Errorf("journalctl failed: %.200q", out.Stderr)
+		default:
+			log.Unreadable++
+		}
+	}
+	return log, nil
+}
+
+// entryPattern matches the journal's prefix, and the message of StandardAuthorizer or of ZooKeeper mode's AclAuthorizer.
+var entryPattern = regexp.MustCompile(`^(\d{1,10})\.\d+ \S+ \S+: \[[^\]]+\] INFO Principal = User:(.+?) is Denied [oO]peration = (\w+) from host = (\S+) ` +
+	`on resource = (\w+):LITERAL:(.*) for request = \w+ with resourceRefCount = \d+.* \(` + regexp.QuoteMeta(Logger) + `\)$`)
+
+func parse(line string) (Entry, bool) {
+	m := entryPattern.FindStringSubmatch(line)
+	if m == nil {
+		return Entry{}, false
+	}
+	seconds, _ := strconv.ParseInt(m[1], 10, 64) // the pattern limits the digits
+	request := access.ACL{
+		Operation: known(m[3], access.Operations()...), Host: m[4],
+		Resource: known(m[5], access.Topic, access.Group, access.Cluster, access.TransactionalID, "delegationToken", "user"), Name: m[6],
+	}
+	return Entry{time.Unix(seconds, 0).UTC(), m[2], request}, request.Operation != "" && request.Resource != ""
+}
+
+// known returns the name that a word such as DESCRIBE_CONFIGS represents, or "".
+func known(word string, names ...string) string {
+	for _, name := range names {
+		if strings.EqualFold(strings.ReplaceAll(word, "_", ""), name) {
+			return name
+		}
+	}
+	return ""
+}

@@ -1,0 +1,132 @@
+package doctor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"weir/ops/internal/access/acl"
+	"weir/ops/internal/access/denial"
+	"weir/ops/internal/connection"
+	"weir/ops/internal/inspect/status"
+	"weir/ops/internal/machines/logs"
+	"weir/provision/inventory"
+	"weir/provision/kafka/access"
+	"weir/provision/kafka/loglevel"
+	"weir/provision/parallel"
+	"weir/provision/phrase"
+	"weir/provision/timeout"
+)
+
+const denialsSubject = "denials"
+
+// DeniedRequests records advice for the requests that were denied in the last hour, and still would be. They are not
+// problems of the cluster, and any client could otherwise change the exit code.
+func (r *Report) DeniedRequests(ctx context.Context, s *connection.Session, machines []status.Machine) {
+	if k := s.Cluster.Kafka; k == nil || !k.Closed() && len(k.Listeners) == 0 || r.failed("cluster", "brokers", "id") {
+		return
+	}
+	ctx, cancel := timeout.Limit(ctx, machineTimeout+clusterTimeout)
+	defer cancel()
+	before := len(r.Findings)
+	entries := r.readDenials(ctx, s, machines)
+	if len(entries) > 0 {
+		bindings, err := acl.List(ctx, s, "")
+		if err != nil {
+			r.Skip("cluster", denialsSubject, "cannot compare the denials with the ACLs: "+err.Error())
+			return
+		}
+		r.addDenials(denial.Summarize(entries, bindings, s.Cluster.Users))
+	}
+	if len(r.Findings) == before {
+		r.add("cluster", denialsSubject, OK, "the journals of the last hour have none that still applies", "")
+	}
+}
+
+// readDenials reads the journals of the brokers, and of the controllers, which authorize the requests that brokers forward.
+func (r *Report) readDenials(ctx context.Context, s *connection.Session, machines []status.Machine) (entries []denial.Entry) {
+	journals, errs := parallel.Try(machines, func(m status.Machine) (denial.Log, error) { return denialsOn(ctx, s, m) })
+	for i, log := range journals {
+		name := machines[i].Name
+		if errs[i] != nil {
+			r.Skip("cluster", denialsSubject, "unknown on "+name+": "+errs[i].Error())
+		}
+		if log.Truncated {
+			r.Skip("cluster", denialsSubject, "the journal on "+name+" is too long, so only its newest lines were read")
+		}
+		if log.Unreadable > 0 {
+			r.Skip("cluster", denialsSubject, fmt.Sprintf("cannot parse %s on %s; see `ops logs %[2]s`", phrase.Count(log.Unreadable, "line"), name))
+		}
+		entries = append(entries, log.Entries...)
+	}
+	return entries
+}
+
+// denialsOn returns an error along with the denials if the machine's broker does not log new ones.
+func denialsOn(ctx context.Context, s *connection.Session, m status.Machine) (denial.Log, error) {
+	units := slices.Concat(logs.Declared(s.Cluster, m.Name, inventory.KafkaService), logs.Declared(s.Cluster, m.Name, inventory.ControllerService))
+	switch {
+	case len(units) == 0:
+		return denial.Log{}, nil
+	case !m.Reachable:
+		return denial.Log{}, errors.New("the machine is unreachable")
+	}
+	log, err := denial.Read(ctx, s.On(m.Name), units)
+	running := slices.ContainsFunc(m.Services, func(v status.Service) bool { return v.Component == inventory.KafkaService && !v.Down() })
+	if err != nil || !running {
+		return log, err
+	}
+	levels, err := connection.WithBroker(ctx, s, m.Name, loglevel.Node{ID: s.Cluster.Kafka.Brokers[m.Name]}.Running)
+	if level := levels[denial.Logger]; slices.Contains([]string{"WARN", "ERROR", "FATAL", "OFF"}, level) {
+		err = fmt.Errorf("%s is at %s; set it to INFO in kafka.logLevels", denial.Logger, level)
+	}
+	return log, err
+}
+
+func (r *Report) addDenials(all []denial.Denial, omitted int) {
+	r.Denials = all
+	for _, d := range all {
+		found := d.String()
+		if d.Reason != "" {
+			found += "; " + d.Reason
+		}
+		r.Advise("cluster", denialsSubject, found, "")
+	}
+	if omitted > 0 {
+		r.Advise("cluster", denialsSubject, fmt.Sprintf("%d more were omitted; see `ops logs`", omitted), "")
+	}
+}
+
+// grants returns a users section that would allow the denied requests, with one line for each key.
+func grants(all []denial.Denial) string {
+	byUser := map[string]map[string][]string{}
+	describes := false
+	for _, d := range all {
+		key, list, ok := strings.Cut(d.Grant, ": [")
+		if !ok {
+			continue
+		}
+		if byUser[d.User] == nil {
+			byUser[d.User] = map[string][]string{}
+		}
+		byUser[d.User][key] = append(byUser[d.User][key], strings.TrimSuffix(list, "]"))
+		describes = describes || d.Operation == access.Describe && key == "acls" && d.Resource != access.Cluster
+	}
+	if len(byUser) == 0 {
+		return ""
+	}
+	text := "cluster denials: a client can forge these entries, so ask each user's owner; to allow the requests, add to these lists and run `ops up`:\n    users:\n"
+	for _, user := range slices.Sorted(maps.Keys(byUser)) {
+		text += fmt.Sprintf("      %q:\n", user)
+		for _, key := range slices.Sorted(maps.Keys(byUser[user])) {
+			text += fmt.Sprintf("        %s: [%s]\n", key, strings.Join(slices.Compact(slices.Sorted(slices.Values(byUser[user][key]))), ", "))
+		}
+	}
+	if describes {
+		text += "    # Clients send Describe first. To consume or produce, they need read, groups or write, which include it.\n"
+	}
+	return text
+}
