@@ -271,6 +271,10 @@ bin/seaweedfs:
 bin/rclone:
 	$(CONDA) create --quiet --yes --prefix "$(CURDIR)/$@" --override-channels --channel conda-forge rclone=1.73.3
 
+# Apicurio Registry needs Java 21, which Debian 12 does not have.
+bin/openjdk21:
+	$(CONDA) create --quiet --yes --prefix "$(CURDIR)/$@" --override-channels --channel conda-forge openjdk=21
+
 clean: ## remove build output, but keep stacks and their state
 	rm -rf bin/ops bin/pulumi-resource-weir bin/jobs bin/bench bin/imports bin/apidiff bin/prefetch bin/e2e.test bin/times coverage.out
 

@@ -34,7 +34,7 @@ type SecuredBroker struct {
 	KeyFile string
 	// Software is the directory of the Kafka installation.
 	Software string
-	// Log is the file with the broker's errors and denials, in the format of a deployed broker.
+	// Log is the file with the broker's errors and denials, in the format of a deployed Kafka 4 broker.
 	Log string
 	// Restart kills the broker and starts it again.
 	Restart func()
