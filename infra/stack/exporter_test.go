@@ -20,8 +20,8 @@ func TestExporter_HasOnlyDescribeACLs(t *testing.T) {
 	}
 	users := config.Inventory("/project").Users
 	i := slices.IndexFunc(users, func(u inventory.User) bool { return u.Name == job.User("exporter") })
-	if i < 0 || len(users[i].ACLs) != 3 {
-		t.Fatalf("got users %+v, want the exporter with rights on topics, groups and the cluster", users)
+	if i < 0 || len(users[i].ACLs) != 4 {
+		t.Fatalf("got users %+v, want the exporter with rights on topics, groups, transactional ids and the cluster", users)
 	}
 	for _, a := range users[i].ACLs {
 		if a.Operation != access.Describe || a.Deny {

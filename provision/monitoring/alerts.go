@@ -174,6 +174,12 @@ var otherAlerts = []Alert{
 		Runbook:     "docs/runbooks.md#a-consumer-group-is-lagging",
 	},
 	{
+		Name: "TransactionOverdue", Expr: `weir_transaction_overdue_seconds > 0`, For: 5 * time.Minute, Severity: component.Warning,
+		Description: `A transaction in {{ $labels.topic }} is hanging or has exceeded its timeout. Consumers with read_committed cannot read past it.`,
+		Next:        "ops transaction list",
+		Runbook:     "docs/runbooks.md#a-transaction-blocks-consumers",
+	},
+	{
 		Name: "BrokerBusy", Expr: idleThreads + ` < 0.3`, For: 15 * time.Minute, Severity: component.Warning,
 		Description: `The request handler threads of the broker on {{ $labels.instance }} are less than 30% idle. Requests may be queuing.`,
 		Next:        "ops exec {{ $labels.instance }} -- top -b -n 1",

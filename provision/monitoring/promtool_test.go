@@ -153,6 +153,7 @@ var causes = []cause{
 		others: []series{{uncleanableMetric + `{instance="a",directory="/a"}`, "0x1000"}, {deadCleanersMetric + `{instance="a"}`, "0x1000"}},
 	},
 	{alert: "LagGrows", series: `weir_group_lag_seconds{group="billing",topic="orders"}`, bad: 70, rises: true, value: "25m 40s", labels: map[string]string{"group": "billing", "topic": "orders"}},
+	{alert: "TransactionOverdue", series: `weir_transaction_overdue_seconds{topic="orders"}`, bad: 15, rises: true, labels: map[string]string{"topic": "orders"}},
 	{
 		alert: "BrokerBusy", series: `kafka_server_kafkarequesthandlerpool_brokerrequesthandleravgidlepercent{instance="a"}`, good: 0.9, bad: 0.1, labels: onA,
 		others: []series{{`kafka_server_kafkarequesthandlerpool_requesthandleravgidlepercent{instance="a"}`, "0.5x1000"}},

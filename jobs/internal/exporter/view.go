@@ -29,6 +29,8 @@ type View struct {
 	Lags    []Lag
 	Disks   []Disk
 	Traffic Traffic
+	// Overdue holds, by topic, how long a transaction has blocked consumers beyond its timeout.
+	Overdue map[string]time.Duration
 	// Gauges holds the metrics of the other components that are configured and reachable.
 	Gauges []source.Gauge
 }
@@ -84,6 +86,7 @@ var (
 	controllerKnown    = metric("controller_known", "Whether the cluster has an active controller (1) or not (0).")
 	lagRecords         = metric("group_lag_records", "Consumer group lag in records.", "group", "topic")
 	lagSeconds         = metric("group_lag_seconds", "Age in seconds of the oldest record that the consumer group has not consumed.", "group", "topic")
+	transactionOverdue = metric("transaction_overdue_seconds", "Time for which an open transaction has blocked read_committed consumers of the topic beyond its timeout. A hanging transaction has no timeout.", "topic")
 	brokerWrites       = metric("broker_write_bytes_per_second", "Bytes per second appended to the partitions that the broker leads, during the last poll interval.", "instance")
 	brokerReads        = metric("broker_read_bytes_per_second", "Estimated bytes per second that consumer groups read from the partitions that the broker leads.", "instance")
 	topicWrites        = metric("topic_write_bytes_per_second", "Bytes per second appended to the topic during the last poll interval, for the ten busiest topics.", "topic")
@@ -151,6 +154,9 @@ func (s collector) Collect(out chan<- prometheus.Metric) {
 	}
 	for topic, bytes := range v.Traffic.Topics {
 		gauge(topicWrites, bytes, topic)
+	}
+	for topic, overdue := range v.Overdue {
+		gauge(transactionOverdue, overdue.Seconds(), topic)
 	}
 	for _, d := range v.Disks {
 		gauge(diskSize, float64(d.Size), d.Machine, d.Directory)

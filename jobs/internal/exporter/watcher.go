@@ -29,6 +29,7 @@ type watcher struct {
 	brokers  []*broker
 	ends     map[partition]*offsetHistory
 	next     map[offsetRange]int64 // cached results of nextRecord
+	stalls   map[partition]stall
 	meter    trafficMeter
 	// assignedAt has the end offset at which an assigned partition was first seen without a committed offset.
 	assignedAt map[groupPartition]int64
@@ -141,6 +142,7 @@ func (w *watcher) poll(now time.Time) *View {
 		v.Lags = w.lags(now, groups)
 		v.Traffic = w.traffic(alive, metadata, throughput.CommitsOf(groups))
 		v.Disks = w.disks(alive)
+		v.Overdue = w.overdue(now, alive, metadata)
 		w.pollClientCertificates(alive, metadata)
 	}
 	w.checkMembers(v, alive)

@@ -142,7 +142,7 @@ func certificateUsers(c config.Config) []string {
 // exporterPermissions allows the metrics exporter to describe everything. The only topic that it may read is the list of
 // issued client certificates.
 func exporterPermissions(c config.Config) access.Permissions {
-	p := access.Permissions{Rules: []access.Rules{{Allow: []string{access.Describe}, Topics: []string{"*"}, Groups: []string{"*"}, Cluster: true}}}
+	p := access.Permissions{Rules: []access.Rules{{Allow: []string{access.Describe}, Topics: []string{"*"}, Groups: []string{"*"}, TransactionalIDs: []string{"*"}, Cluster: true}}}
 	if len(certificateUsers(c)) > 0 {
 		p.Read = []string{access.CertificatesTopic}
 	}
