@@ -48,6 +48,7 @@ import (
 	"weir/ops/internal/up/plan"
 	"weir/provision/connect/mirror"
 	"weir/provision/inventory"
+	"weir/provision/kafka/transaction"
 	"weir/provision/preflight"
 	"weir/testenv/golden"
 )
@@ -76,6 +77,8 @@ func TestJSONReferenceIsUpToDate(t *testing.T) {
 		{"ops mirror status -o json (array)", mirror.Status{}}, {"ops mirror verify -o json (array)", mirror.Verification{}},
 		{"ops backup list -o json", backup.Listing{}}, {"ops backup verify -o json", audit.Result{}}, {"ops backup restore -o json (array)", restore.Topic{}},
 		{"ops backup drill -o json", drill.Result{}},
+		{"ops topic delete-records TOPIC -o json", topic.Deletion{}}, {"ops transaction list -o json (array)", transaction.Transaction{}},
+		{"ops transaction describe ID -o json", transaction.Transaction{}}, {"ops transaction abort ID -o json", transaction.Transaction{}},
 		{"ops group list -o json", group.List{}}, {"ops group describe GROUP -o json", group.Description{}},
 		{"ops group lag -o json (array)", group.Description{}}, {"ops group reset GROUP -o json (array)", group.Move{}},
 		{"ops config get -o json (array)", config.Setting{}},

@@ -35,7 +35,12 @@ func (k *Consent) DeclaredFlag(c *cobra.Command) {
 
 // ExpiryFlag adds the --yes-delete-data flag, which implies --yes, to a command that changes settings.
 func (k *Consent) ExpiryFlag(c *cobra.Command) {
-	c.Flags().BoolVar(&k.DeleteData, "yes-delete-data", false, "skip the confirmation prompt and let records expire even if the stack sets requireConfirmation")
+	k.DeleteDataFlag(c, "skip the confirmation prompt and let records expire even if the stack sets requireConfirmation")
+}
+
+// DeleteDataFlag adds the --yes-delete-data flag, which implies --yes. Every command that can delete records accepts it.
+func (k *Consent) DeleteDataFlag(c *cobra.Command, usage string) {
+	c.Flags().BoolVar(&k.DeleteData, "yes-delete-data", false, usage)
 	c.PreRun = func(*cobra.Command, []string) { k.Yes = k.Yes || k.DeleteData }
 }
 

@@ -120,6 +120,7 @@ func (a commands) diagnoseCluster(ctx context.Context, r *doctor.Report, s *conn
 	r.CrashLoops(ctx, s, found.Machines)
 	r.Services(found, changing)
 	r.Partitions(found)
+	r.Transactions(ctx, s, found.Kafka, a.Console.Now())
 	r.Strays(ctx, s, found.Machines)
 	r.Maintenance(found.Kafka)
 	r.Java(found.Machines)

@@ -33,10 +33,9 @@ func (f *clusterFlags) add(c *cobra.Command, consent *app.Consent) {
 	c.Flags().StringVar(&f.topic, "topic", "", "delete the oldest records of this `topic`")
 	c.Flags().StringVar(&f.keep, "keep", "", "keep this `size` of the newest records in each of the topic's partitions, such as 500m or 20g")
 	c.Flags().BoolVar(&f.reserveOnly, "reserve-only", false, "only release the reserves, delete the stray directories of deleted topics, and start the brokers; stop the producers first")
-	c.Flags().BoolVar(&consent.DeleteData, "yes-delete-data", false, "skip the confirmation prompt and delete the topic's oldest records")
+	consent.DeleteDataFlag(c, "skip the confirmation prompt and delete the topic's oldest records")
 	c.MarkFlagsRequiredTogether("topic", "keep")
 	c.MarkFlagsMutuallyExclusive("topic", "reserve-only")
-	c.PreRun = func(*cobra.Command, []string) { consent.Yes = consent.Yes || consent.DeleteData }
 }
 
 func (f clusterFlags) request() (trim.Request, error) {

@@ -59,6 +59,7 @@ Requires Kafka ` + kafka.RecoverQuorum.Versions() + ` with a dynamic quorum.`,
   ops quorum recover --lost db-2 --lost db-3 --yes --accept-data-loss`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
+			f.acceptDataLoss = f.acceptDataLoss || f.DeleteData
 			if err := f.validate(a.Console.Interactive); err != nil {
 				return exit.Usage(err)
 			}
@@ -68,6 +69,7 @@ Requires Kafka ` + kafka.RecoverQuorum.Versions() + ` with a dynamic quorum.`,
 	c.Flags().StringSliceVar(&f.lost, "lost", nil, "`machine` whose disk is permanently lost (can be repeated)")
 	_ = c.RegisterFlagCompletionFunc("lost", a.CompleteMachine) // the flag exists
 	f.Consent = app.ConsentFlags(c)
+	f.DeleteDataFlag(c, "same as --yes --accept-data-loss")
 	c.Flags().BoolVar(&f.acceptDataLoss, "accept-data-loss", false, "with --yes: accept the loss of records and metadata that are not on any surviving node")
 	c.Flags().DurationVar(&f.timeout, "timeout", rollout.DefaultTimeout, "how long to wait for the cluster at each step; a broker's log recovery extends it")
 	return c

@@ -29,6 +29,7 @@ func (a commands) deleteTopicCommand() *cobra.Command {
 	}
 	k := app.ConsentFlags(c)
 	k.DeclaredFlag(c)
+	k.DeleteDataFlag(c, "same as --yes")
 	unused := c.Flags().Bool("allow-internal", false, "allow deleting an internal topic of a Connect cluster or mirror that was removed")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if name := args[0]; internaltopic.Reserved(name) {
@@ -58,12 +59,7 @@ func (a commands) deleteTopic(ctx context.Context, s *connection.Session, k *app
 		size = table.Bytes(bytes) + " across all replicas"
 	}
 	fmt.Fprintf(a.Console.Out, "delete topic %s: %s, %s, %s\n", name, phrase.Count(len(d.Partitions), "partition"), phrase.Count(int(records), "offset"), size)
-	for _, j := range jobsOf(s.Cluster, name) {
-		a.Console.Warn(fmt.Sprintf("job %s on %s uses this topic", j.Name, j.Machine))
-	}
-	for _, note := range components.TopicNotes(ctx, s, []string{name}, nil) {
-		a.Console.Note(note)
-	}
+	a.warnOfDependents(ctx, s, name)
 	err = a.ConfirmDeclared(k, s.Cluster, name, "if you delete it manually, the next `ops up` recreates it empty; to delete it permanently, set deleteData: "+
 		"true on the topic and run `ops up`, then remove the topic from the stack file and run `ops up --yes-delete-data`")
 	if err != nil {
@@ -91,6 +87,16 @@ func (a commands) deleteTopic(ctx context.Context, s *connection.Session, k *app
 		_, err = fmt.Fprintf(a.Console.Out, "topic %s deleted\n", name)
 		return err
 	})
+}
+
+// warnOfDependents names the jobs that use a topic, and shows how much of it the backups have.
+func (a commands) warnOfDependents(ctx context.Context, s *connection.Session, name string) {
+	for _, j := range jobsOf(s.Cluster, name) {
+		a.Console.Warn(fmt.Sprintf("job %s on %s uses this topic", j.Name, j.Machine))
+	}
+	for _, note := range components.TopicNotes(ctx, s, []string{name}, nil) {
+		a.Console.Note(note)
+	}
 }
 
 // jobsOf returns the jobs that read or write a topic.

@@ -37,6 +37,7 @@ lost. It then prompts for confirmation and elects that replica.`,
 		Args:              app.AtLeast(0),
 	}
 	k := app.ConsentFlags(c)
+	k.DeleteDataFlag(c, "same as --yes")
 	c.Flags().BoolVar(&unclean, "unclean", false, "elect out-of-sync replicas for offline partitions; records missing from those replicas are lost")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *connection.Session) error {

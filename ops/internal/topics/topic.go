@@ -15,7 +15,7 @@ func (a commands) topicCommand() *cobra.Command {
 	c := &cobra.Command{Use: "topic", Short: "List, describe, create, alter, reassign and delete topics"}
 	return app.Subcommands(c,
 		a.listTopicsCommand(), a.describeTopicCommand(), a.createTopicCommand(), a.alterTopicCommand(),
-		a.deleteTopicCommand(), a.reassignTopicsCommand(), a.balanceDisksCommand(), a.electLeadersCommand(),
+		a.deleteTopicCommand(), a.deleteRecordsCommand(), a.reassignTopicsCommand(), a.balanceDisksCommand(), a.electLeadersCommand(),
 	)
 }
 

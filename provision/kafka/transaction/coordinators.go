@@ -115,7 +115,9 @@ func (c Cluster) checkVisibility(ctx context.Context) error {
 		unused := rand.Text()
 		ids := []string{unused}
 		for _, r := range acls.ResourceAcls {
-			ids = append(ids, r.ResourceName, r.ResourceName+unused)
+			if ids = append(ids, r.ResourceName); r.ResourcePatternType == sarama.AclPatternPrefixed {
+				ids = append(ids, r.ResourceName+unused)
+			}
 		}
 		response, err := b.DescribeTransactions(&sarama.DescribeTransactionsRequest{TransactionalIDs: ids})
 		if err == nil && slices.ContainsFunc(response.TransactionStates, func(s sarama.TransactionState) bool {

@@ -45,11 +45,8 @@ func queryLeaders[T any](ctx context.Context, c Cluster, partitions []cluster.Pa
 }
 
 // Offsets returns the last stable offset and the high watermark of each partition, or an error. It requires Describe on the
-// topics. Both maps are empty before Kafka 0.11, which has no transactions.
+// topics.
 func (c Cluster) Offsets(ctx context.Context, partitions []cluster.Partition) (map[wire.Partition]wire.Stable, map[wire.Partition]error) {
-	if !c.Access.Version.IsAtLeast(sarama.V0_11_0_0) {
-		return nil, nil
-	}
 	return queryLeaders(ctx, c, partitions, func(b *sarama.Broker, led []wire.Partition) (map[wire.Partition]wire.Stable, map[wire.Partition]error, error) {
 		return wire.StableOffsets(b, c.Access.Version, led)
 	})

@@ -3,7 +3,6 @@ package transaction
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -13,9 +12,6 @@ import (
 	"weir/provision/broker"
 	"weir/provision/wire"
 )
-
-// ErrNotFound means that the coordinator does not know a transactional id.
-var ErrNotFound = errors.New("no such transactional id")
 
 // List returns the open transactions of all partitions and coordinators, and with idle also the transactional ids without one. The
 // problems describe why the list may be incomplete.
@@ -57,7 +53,7 @@ func (c Cluster) Describe(ctx context.Context, id string) (Transaction, error) {
 			case sarama.ErrNoError:
 				return fromCoordinator(node, s), nil
 			case wire.ErrTransactionalIDNotFound:
-				return Transaction{}, fmt.Errorf("%w: %q", ErrNotFound, id)
+				return Transaction{}, fmt.Errorf("transactional id %q does not exist", id)
 			case sarama.ErrTransactionalIDAuthorizationFailed:
 				return Transaction{}, fmt.Errorf("describing transaction %q requires Describe on that transactional id", id)
 			case sarama.ErrNotCoordinatorForConsumer:
@@ -67,7 +63,7 @@ func (c Cluster) Describe(ctx context.Context, id string) (Transaction, error) {
 		}
 	}
 	if err == nil && len(c.View.Of(stateTopic)) == 0 {
-		return Transaction{}, fmt.Errorf("%w, or its coordinator is offline: %q", ErrNotFound, id)
+		return Transaction{}, fmt.Errorf("transactional id %q does not exist, or its coordinator is offline", id)
 	}
 	return Transaction{}, fmt.Errorf("describe transaction %q: %w", id, cmp.Or(err, error(sarama.ErrConsumerCoordinatorNotAvailable)))
 }

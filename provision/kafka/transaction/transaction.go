@@ -14,6 +14,7 @@ import (
 
 	"weir/provision/broker"
 	"weir/provision/kafka/cluster"
+	"weir/provision/phrase"
 	"weir/provision/remote"
 	"weir/provision/wire"
 )
@@ -102,6 +103,17 @@ func (t Transaction) String() string {
 		return fmt.Sprintf("the transaction of producer %d", t.ProducerID)
 	}
 	return "the transaction of an unknown producer"
+}
+
+// Blocked lists the partitions in which the transaction has records, with their first offsets, for a message.
+func (t Transaction) Blocked() string {
+	var all []string
+	for _, p := range t.Partitions {
+		if p.FirstOffset >= 0 {
+			all = append(all, fmt.Sprintf("%s at offset %d", p.Key(), p.FirstOffset))
+		}
+	}
+	return phrase.List(all)
 }
 
 // Selector returns the arguments that select the transaction in ops transaction describe and abort.

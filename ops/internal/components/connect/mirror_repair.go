@@ -31,6 +31,9 @@ type repair struct {
 func (a commands) repairCommand(use, short, long string, do func(context.Context, repair) error) *cobra.Command {
 	c := &cobra.Command{Use: use + " MIRROR TOPIC", Short: short, Long: long, Args: cobra.ExactArgs(2)}
 	k := app.ConsentFlags(c)
+	if use == "recopy" {
+		k.DeleteDataFlag(c, "same as --yes")
+	}
 	c.RunE = func(c *cobra.Command, args []string) error {
 		return a.withWorkers(c.Context(), verifyTimeout, func(ctx context.Context, w workers) error {
 			declared, mirrors, err := selectMirrors(ctx, w, args[:1])

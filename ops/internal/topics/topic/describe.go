@@ -19,6 +19,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/internaltopic"
+	"weir/provision/kafka/transaction"
 	"weir/provision/phrase"
 )
 
@@ -53,6 +54,8 @@ type State struct {
 	// Earliest and Latest are the start and end offsets. They are -1 if the leader did not report them.
 	Earliest int64 `json:"earliest"`
 	Latest   int64 `json:"latest"`
+	// LastStable is the last stable offset. It is set only if an open transaction keeps it below Latest.
+	LastStable *int64 `json:"lastStable,omitempty"`
 	// Bytes is the total size of the replicas on the brokers that responded, or -1 if the client may not read it.
 	Bytes int64 `json:"bytes"`
 }
@@ -71,7 +74,7 @@ func Describe(ctx context.Context, s *connection.Session, name string) (Descript
 	d := Description{Name: name, Internal: internaltopic.Reserved(name), MaxReplicas: cluster.MaxReplicas(partitions)}
 	sizes, sizeErrs, unknown := permittedSizes(ctx, s, view)
 	earliest, _ := Offsets(ctx, s, view, partitions, Earliest)
-	latest, failed := Offsets(ctx, s, view, partitions, Latest)
+	ends, failed := transaction.Cluster{Access: s.Access(), View: view}.Offsets(ctx, partitions)
 	d.Problems, d.Unknown = problems(s.Cluster, view, sizeErrs), unknown
 	if d.Config, err = Config(ctx, s, view, name); s.IsClient() && connection.IsDenied(err) {
 		d.Unknown = append(d.Unknown, "settings (requires DescribeConfigs on topic "+name+")")
@@ -81,7 +84,12 @@ func Describe(ctx context.Context, s *connection.Session, name string) (Descript
 	for _, p := range partitions {
 		at := p.Key()
 		state := State{ID: p.ID, Leader: p.Leader, Replicas: p.Replicas, ISR: p.ISR, Bytes: sizeOf(p, sizes),
-			Earliest: offsetOrUnknown(earliest, at), Latest: offsetOrUnknown(latest, at)}
+			Earliest: offsetOrUnknown(earliest, at), Latest: -1}
+		if end, known := ends[at]; known {
+			if state.Latest = end.HighWatermark; end.Blocked() {
+				state.LastStable = &end.LastStable
+			}
+		}
 		if p.Offline() {
 			state.Electable = p.Electable()
 		}
@@ -169,6 +177,9 @@ func Write(w io.Writer, d Description, style table.Style) error {
 	for _, p := range d.Partitions {
 		if len(p.Electable) > 0 {
 			fmt.Fprintf(&out, "\npartition %d is offline until broker %s comes back with its data intact\n", p.ID, strings.Join(strings.Fields(IDs(p.Electable)), " or "))
+		}
+		if p.LastStable != nil {
+			fmt.Fprintf(&out, "\npartition %d has an open transaction: read_committed consumers stop at the last stable offset, %d; see `ops transaction list`\n", p.ID, *p.LastStable)
 		}
 	}
 	_, err := io.WriteString(w, out.String())

@@ -1,0 +1,120 @@
+package topics
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"weir/ops/internal/app"
+	"weir/ops/internal/connection"
+	"weir/ops/internal/date"
+	"weir/ops/internal/exit"
+	"weir/ops/internal/topics/group"
+	"weir/ops/internal/topics/topic"
+	"weir/ops/internal/ui/table"
+	"weir/provision/hint"
+	"weir/provision/kafka/internaltopic"
+	"weir/provision/phrase"
+)
+
+func (a commands) deleteRecordsCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "delete-records TOPIC",
+		Short: "Delete a topic's records before an offset or a time",
+		Long: `Show how many records each partition loses and which groups have not read them. With
+--yes-delete-data, also delete them. The counts are of offsets, so they include transaction markers.
+
+With --before-time, each partition is cut at its first record with that or a later timestamp, so
+older records that follow it are kept. --before-time 0s empties the topic.`,
+		Example: `  ops topic delete-records clicks --before-time 7d --dry-run
+  ops topic delete-records clicks --partition 2 --before-offset 1200 --yes-delete-data`,
+		Args: app.ExactlyOne, ValidArgsFunction: a.CompleteFirst(Names),
+	}
+	k, format, f := app.ConsentFlags(c), app.OutputFlag(c), c.Flags()
+	k.DeleteDataFlag(c, "delete the records")
+	f.Lookup("yes").Hidden = true // accepted only so that the error can explain it
+	offset := f.Int64("before-offset", 0, "delete the records before this `offset`")
+	when := f.String("before-time", "", "delete the records before this `time` (2006-01-02T15:04:05Z, or 7d for 7 days ago)")
+	ids := f.Int32SliceP("partition", "p", nil, "delete records only in these partitions")
+	app.Selects(f, "partition", "before-time")
+	c.MarkFlagsOneRequired("before-offset", "before-time")
+	c.MarkFlagsMutuallyExclusive("before-offset", "before-time")
+	c.RunE = func(c *cobra.Command, args []string) (err error) {
+		var before time.Time
+		if *when != "" {
+			before, err = date.ParsePast(*when, a.Console.Now())
+		}
+		switch {
+		case err != nil:
+			return exit.Usage(err)
+		case before.After(a.Console.Now()):
+			return exit.Usage(fmt.Errorf("--before-time %s is in the future", *when))
+		case *offset < 0:
+			return exit.Usage(errors.New("--before-offset must not be negative"))
+		case internaltopic.Is(args[0]):
+			return exit.Usage(fmt.Errorf("cannot delete the records of internal topic %s (%s)", args[0], internaltopic.Manual))
+		}
+		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *connection.Session) error {
+			if err := s.RequireOnTopic(ctx, args[0], "Delete"); err != nil {
+				return err
+			}
+			d, err := topic.PlanDeletion(ctx, s, args[0], *ids, *offset, before)
+			if err != nil {
+				return err
+			}
+			return a.deleteRecords(ctx, s, k, *format, d)
+		})
+	}
+	return c
+}
+
+func (a commands) deleteRecords(ctx context.Context, s *connection.Session, k *app.Consent, f app.Format, d topic.Deletion) error {
+	groups, problems, err := group.DescribeLag(ctx, s, nil)
+	if err != nil {
+		problems = append(problems, err.Error())
+	}
+	for _, g := range groups {
+		for _, p := range g.Partitions {
+			if n := d.Unread(p.ID, p.Committed); p.Topic == d.Topic && n > 0 {
+				d.UnreadBy[g.Name] += n
+			}
+		}
+	}
+	if err := a.Show(f, d, d.Write); err != nil {
+		return err
+	}
+	if d.Records == 0 {
+		a.Console.Note("there are no records to delete")
+		return nil
+	}
+	what := phrase.Count(d.Records, "record") + " of topic " + d.Topic
+	a.Console.Warn("this permanently deletes " + what + ", even if a mirror or backup has not copied them")
+	for _, name := range slices.Sorted(maps.Keys(d.UnreadBy)) {
+		a.Console.Warn(fmt.Sprintf("group %s has not read %d of them", table.Clean(name), d.UnreadBy[name]))
+	}
+	if len(d.UnreadBy) > 0 {
+		a.Console.Note("with auto.offset.reset=latest, the default, such a group skips the remaining records too (docs/topics.md#delete-records)")
+	}
+	if len(problems) > 0 {
+		a.Console.Warn("cannot check all consumer groups: " + table.Clean(problems[0]))
+	}
+	if s.IsClient() {
+		a.Console.Note("groups that you may not describe are not checked")
+	}
+	a.warnOfDependents(ctx, s, d.Topic)
+	if !k.DryRun && !k.DeleteData {
+		return exit.Usage(hint.Wrap(errors.New("no changes were made: deleting records requires --yes-delete-data"), "review the plan above, and add that flag if the records are no longer needed"))
+	}
+	return a.Change(ctx, k, "delete "+what, func() error {
+		if err := d.Apply(ctx, s); err != nil {
+			return err
+		}
+		_, err := fmt.Fprintln(a.Console.Err, "deleted "+what)
+		return err
+	})
+}
