@@ -192,7 +192,7 @@ func (d *day) checkAnnouncements(s step, r result, before facts) {
 	for _, name := range topicNames {
 		announcement, raised := "", 0
 		if _, exists := d.facts.topic(name); !exists {
-			announcement, raised = `(?i)delet.*\b`+name+`\b`, d.records.expose(name, expirable+1)
+			announcement, raised = `(?i)delet.*\b`+name+`\b|topic `+name+` \(including all its records`, d.records.expose(name, expirable+1)
 			maps.DeleteFunc(d.records, func(p partition, _ []record) bool { return p.topic == name })
 		} else if e := d.facts.exposure(name); e > before.exposure(name) {
 			announcement, raised = `(expire|compact|shortens).*\btopic `+name+`\b`, d.records.expose(name, e)
