@@ -100,6 +100,15 @@ func (l groupLab) groupTool(t *testing.T, kind, args string) []string {
 	return l.java(t, "tool %s --bootstrap-server %s --timeout 60000 --group %s %s", cmp.Or(class, "consumer.group.ConsumerGroupCommand"), l.Open, kind, args)
 }
 
+// describeOffsets returns the table of a group's offsets. Kafka's tool prints none for a streams group without members.
+func (l groupLab) describeOffsets(t *testing.T, kind string, empty bool) []string {
+	t.Helper()
+	if kind == "streams" && empty {
+		return l.java(t, "offsets streams")
+	}
+	return l.groupTool(t, kind, "--describe --offsets --verbose")
+}
+
 // columns returns the sorted rows of a tool's table, reduced to the named columns that it has.
 func columns(lines []string, names ...string) (rows []string) {
 	var head []string
@@ -147,7 +156,7 @@ func (l groupLab) compare(t *testing.T, kind string) (d group.Description) {
 				members = append(members, fmt.Sprintf("%s %s %s %d", m.ID, m.Client, m.Host, m.Assigned))
 			}
 		}
-		described := slices.DeleteFunc(l.groupTool(t, kind, "--describe --offsets --verbose"), func(line string) bool {
+		described := slices.DeleteFunc(l.describeOffsets(t, kind, isEmpty(d)), func(line string) bool {
 			cells := strings.Fields(line)
 			return len(cells) > 4 && cells[3] == "-" && cells[4] == "-"
 		})
@@ -247,7 +256,7 @@ func (l groupLab) testRandomGroup(t *testing.T, kind string, random *rand.Rand) 
 		l.testExchangedFiles(t, kind, topic)
 	}
 	l.expect(t, fmt.Sprintf("group delete %s -y --topic %s", kind, topic), "deleted")
-	if rows := columns(l.groupTool(t, kind, "--describe --offsets"), "TOPIC"); slices.Contains(rows, topic) && kind != "streams" {
+	if rows := columns(l.describeOffsets(t, kind, true), "TOPIC"); slices.Contains(rows, topic) {
 		t.Errorf("Kafka's tool still has offsets for %s", topic)
 	}
 	await(t, func() error { return l.checkMetric(kind, topic, "") })

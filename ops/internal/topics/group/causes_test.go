@@ -49,7 +49,7 @@ func TestCauses(t *testing.T) {
 		{"consumers that assign partitions to themselves", []int64{5, 7}, func(o *observation) {
 			o.last.State, o.last.Partitions[0].Member, o.first.Partitions[1].Committed = "Empty", nil, 6
 		}, "", ""},
-		{"a rebalance", []int64{100}, func(o *observation) { o.first.State, o.last.State = "PreparingRebalance", "CompletingRebalance" }, "rebalance", "after 6s"},
+		{"a rebalance", []int64{5}, func(o *observation) { o.first.State, o.last.State = "PreparingRebalance", "CompletingRebalance" }, "rebalance", "after 6s"},
 		{"a rebalance that has ended", []int64{100}, func(o *observation) { o.first.State = "Reconciling" }, "", ""},
 		{"offline", []int64{5}, func(o *observation) {
 			o.last.Partitions[0].Err, o.last.Partitions[0].Lag = sarama.ErrLeaderNotAvailable, -1

@@ -104,8 +104,9 @@ func (o observation) blocked(p groups.Partition) bool {
 }
 
 // stalled reports whether the member of a waiting partition could read further. Only transaction markers may be left.
+// Members keep their previous assignment during a rebalance.
 func (o observation) stalled(p groups.Partition) bool {
-	return o.duration > 0 && o.waits(p) && p.Member != nil && p.Position() != p.Stable
+	return o.duration > 0 && o.waits(p) && p.Member != nil && p.Position() != p.Stable && !(rebalancing(o.first) && rebalancing(o.last))
 }
 
 func (o *observation) findTransactions(ctx context.Context, s *connection.Session, view cluster.View) {

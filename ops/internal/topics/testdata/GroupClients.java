@@ -3,6 +3,7 @@ import java.io.InputStreamReader;
 import java.time.Duration;
 import java.util.*;
 import java.util.concurrent.ConcurrentHashMap;
+import org.apache.kafka.clients.admin.*;
 import org.apache.kafka.clients.consumer.*;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.utils.internals.Exit;
@@ -15,6 +16,7 @@ import org.apache.kafka.streams.*;
  * start TYPE GROUP CLIENT TOPIC,...
  * pause CLIENT      stops consuming; a consumer also stops polling
  * stop CLIENT
+ * offsets GROUP     prints the offsets of a streams group, from the admin client
  * tool CLASS ARGUMENT...
  * </pre>
  */
@@ -42,11 +44,23 @@ public class GroupClients {
                     orders.put(w[1], "stop");
                     threads.get(w[1]).join();
                 }
+                case "offsets" -> printOffsets(args[0], w[1]);
                 default -> Class.forName("org.apache.kafka.tools." + w[1]).getMethod("main", String[].class)
                     .invoke(null, (Object) Arrays.copyOfRange(w, 2, w.length));
             }
         }
         Runtime.getRuntime().halt(0);
+    }
+
+    static void printOffsets(String broker, String group) throws Exception {
+        try (var admin = Admin.create(Map.of("bootstrap.servers", broker))) {
+            System.out.println("GROUP TOPIC PARTITION CURRENT-OFFSET LAG");
+            var offsets = admin.listStreamsGroupOffsets(Map.of(group, new ListStreamsGroupOffsetsSpec())).partitionsToOffsetAndMetadata(group).get();
+            for (var p : offsets.keySet()) {
+                long committed = offsets.get(p).offset(), end = admin.listOffsets(Map.of(p, OffsetSpec.latest())).partitionResult(p).get().offset();
+                System.out.println(group + " " + p.topic() + " " + p.partition() + " " + committed + " " + (end - committed));
+            }
+        }
     }
 
     static void run(String broker, String stateDir, String type, String group, String client, List<String> topics) {
