@@ -63,6 +63,9 @@ older records that follow it are kept. --before-time 0s empties the topic.`,
 			if err := s.RequireOnTopic(ctx, args[0], "Delete"); err != nil {
 				return err
 			}
+			if err := s.RequireOnTopic(ctx, args[0], "Delete"); err != nil {
+				return err
+			}
 			d, err := topic.PlanDeletion(ctx, s, args[0], *ids, *offset, before)
 			if err != nil {
 				return err
@@ -74,6 +77,7 @@ older records that follow it are kept. --before-time 0s empties the topic.`,
 }
 
 func (a commands) deleteRecords(ctx context.Context, s *connection.Session, k *app.Consent, f app.Format, d topic.Deletion) error {
+	a.noteHiddenGroups()
 	groups, problems, err := group.DescribeLag(ctx, s, nil)
 	if err != nil {
 		problems = append(problems, err.Error())

@@ -27,6 +27,7 @@ func (a commands) groupCommand() *cobra.Command {
 func (a commands) listGroupsCommand() *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List consumer groups and their state", Args: cobra.NoArgs}
 	return app.Query(a.App, c, group.WriteList, func(ctx context.Context, s *connection.Session, _ []string) (group.List, []string, error) {
+		a.noteHiddenGroups()
 		list, err := group.ListAll(ctx, s)
 		return list, list.Problems, err
 	})
@@ -73,7 +74,12 @@ func (a commands) lagCommand() *cobra.Command {
 		Args:              app.AtLeast(0),
 		ValidArgsFunction: a.completeGroups,
 	}
-	return app.Query(a.App, c, group.WriteLag, group.DescribeLag)
+	return app.Query(a.App, c, group.WriteLag, func(ctx context.Context, s *connection.Session, names []string) ([]group.Description, []string, error) {
+		if len(names) == 0 {
+			a.noteHiddenGroups()
+		}
+		return group.DescribeLag(ctx, s, names)
+	})
 }
 
 // selectionFlag adds the --topic flag, and returns a function that parses it.

@@ -182,7 +182,7 @@ func (b realBroker) testGroupPermissions(t *testing.T) {
 	}
 	b.join(t, "billing", "orders")
 	b.join(t, "rc", "tx")
-	explains("billing", "this needs the Describe permission on group billing")
+	explains("billing", "missing permission: Describe on group billing")
 	allow(kadm.OpRead, kadm.NewACLs().Groups("billing", "rc"))
 	explains("billing", `lack the Describe permission: "orders"`)
 	allow(kadm.OpDescribe, kadm.NewACLs().Topics("orders"))
@@ -190,5 +190,5 @@ func (b realBroker) testGroupPermissions(t *testing.T) {
 	allow(kadm.OpRead, kadm.NewACLs().Topics("orders", "tx"))
 	d := explains("billing", "with a lag of 29\n")
 	explains("rc", "blocks read_committed consumers in tx-0 at offset 0; its state is unknown")
-	containsAll(t, fmt.Sprint(d.Delete(ctx)), "this needs the Delete permission on group billing")
+	containsAll(t, fmt.Sprint(d.Delete(ctx)), "missing permission: Delete on group billing")
 }

@@ -52,3 +52,10 @@ func (a commands) noteUnknown(unknown []string) {
 		a.Console.Note("not shown: " + strings.Join(unknown, "; "))
 	}
 }
+
+// noteHiddenGroups precedes a list of all groups, from which Kafka silently omits those that a client may not describe.
+func (a commands) noteHiddenGroups() {
+	if a.IsClient() {
+		a.noteUnknown([]string{"groups that you may not describe"})
+	}
+}

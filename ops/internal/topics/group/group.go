@@ -182,9 +182,9 @@ func findCoordinator(b *sarama.Broker, group string) (int32, error) {
 func withPermission(err error, operation, name string) error {
 	switch {
 	case errors.Is(err, sarama.ErrGroupAuthorizationFailed):
-		return hint.Wrap(err, "this needs the %s permission on group %s", operation, name)
+		return fmt.Errorf("%w; %w", err, connection.MissingPermission("group "+name, operation))
 	case errors.Is(err, sarama.ErrTopicAuthorizationFailed):
-		return hint.Wrap(err, "this needs the Read permission on the topic")
+		return fmt.Errorf("%w; %w", err, connection.MissingPermission("the selected topics", "Read"))
 	}
 	return err
 }
