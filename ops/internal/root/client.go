@@ -56,7 +56,7 @@ func selectClient(a *app.App, c *cobra.Command) error {
 const stackMark = " (requires the stack)"
 
 // suggestion matches a command in a message (see package hint), and its mark from an earlier pass.
-var suggestion = regexp.MustCompile("`ops ([^`\n]+)`(?:" + regexp.QuoteMeta(stackMark) + ")?")
+var suggestion = regexp.MustCompile("`ops[ ]([^`\n]+)`(?:" + regexp.QuoteMeta(stackMark) + ")?")
 
 // markStackCommands points out the commands in a message that a client cannot run.
 func markStackCommands(text string) string {
