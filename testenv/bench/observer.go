@@ -78,8 +78,9 @@ func (o *observer) observe(ctx context.Context, restart func() error) ([]event, 
 func atLowPriority(do func() error) error {
 	result := make(chan error)
 	go func() {
-		runtime.LockOSThread() // never unlocked, so that Go discards the thread
-		err := unix.Setpriority(unix.PRIO_PROCESS, unix.Gettid(), toolNiceness)
+		// The thread is never unlocked, so that Go discards it.
+		runtime.LockOSThread()
+		err := unix.Setpriority(unix.PRIO_PROCESS, 0, toolNiceness) // on Linux, 0 is the calling thread
 		if err == nil {
 			err = do()
 		}
