@@ -179,7 +179,7 @@ config:
 {{- end}}
 {{- end -}}
 {{define "backoff" -}}
-replica.fetch.backoff.ms: 100
+replica.fetch.backoff.ms: 50
 {{- end -}}
 {{define "small" -}}
 log.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 3, transaction.state.log.num.partitions: 3, {{template "backoff"}}
