@@ -29,10 +29,11 @@ func actions() []action {
 		{"ops topic alter", 12, 6, func(d *day) { d.configureTopic("ops topic alter %s", " --config ") }},
 		{"ops topic alter", 14, 24, (*day).addPartitions},
 		{"ops topic delete", 12, 6, (*day).deleteTopic},
+		{"ops topic delete-records", 4, 2, (*day).deleteRecords},
 		{"ops config set", 8, 3, func(d *day) { d.configureTopic("ops config set topic %s", " ") }},
 		{"ops config set", 6, 3, (*day).configureBrokers},
 		{"ops group reset", 10, 3, (*day).resetGroup},
-		{"ops group delete", 2, 1, (*day).deleteGroup},
+		{"ops group delete", 3, 1, (*day).deleteGroup},
 		{"ops up", 12, 3, (*day).editStackFile},
 		{"ops repair", 3, 1, (*day).repair},
 		{"ops topic reassign", 4, 2, (*day).reassign},
@@ -126,6 +127,22 @@ func (d *day) deleteTopic() {
 	d.perform(step{line: "ops topic delete " + name + flags, routine: allowed, effect: func(f facts) { f.deleteTopic(name) }})
 }
 
+func (d *day) deleteRecords() {
+	name, consent := d.topicName(true), d.flag(70, "--yes-delete-data")
+	offset, found := d.position(name)
+	if !found {
+		offset = 1
+	}
+	for p, all := range d.records {
+		for i := range all {
+			if p.topic == name && all[i].offset < offset && consent != "" {
+				all[i].exposure = expirable
+			}
+		}
+	}
+	d.perform(step{line: fmt.Sprintf("ops topic delete-records %s --before-offset %d%s", name, offset, consent)})
+}
+
 func (d *day) configureBrokers() {
 	target := "all"
 	name, value := d.setting(clusterSettings)
@@ -178,6 +195,10 @@ func (d *day) resetGroup() {
 
 func (d *day) deleteGroup() {
 	group := pick(d, groupNames)
+	if name := d.topicName(true); d.chance(50) {
+		d.perform(step{line: "ops group delete " + group + " --topic " + name + " --yes", effect: func(f facts) { f.remove("group", group, name) }})
+		return
+	}
 	d.perform(step{line: "ops group delete " + group + " --yes", effect: func(f facts) { f.remove("group", group) }})
 }
 
