@@ -95,7 +95,7 @@ func TestUsers_DenialsQuotasAndExport_Soak(t *testing.T) {
 		ops(t, 0, "config set loggers all kafka.authorizer.logger=WARN --yes")
 		out = ops(t, 0, "doctor")
 		wantAll(t, out, "kafka.authorizer.logger is at WARN")
-		wantNone(t, out, "topic orders", "group till")
+		wantNone(t, out, "topic orders", `"till"`, " till ")
 		ops(t, 0, "config set loggers all kafka.authorizer.logger=INFO --yes")
 	})
 
