@@ -43,3 +43,28 @@ func TestCheckLastLeader_DetectsMissingRecords(t *testing.T) {
 		})
 	}
 }
+
+// A reassignment has moved the partition from broker 3 to broker 2, but Kafka keeps 3 in the ELR.
+func TestSetEligible_IgnoresFormerReplicas(t *testing.T) {
+	for _, c := range []struct {
+		name           string
+		elr, offline   []int32
+		stuck, elected bool
+	}{
+		{"restarted after a crash", []int32{3}, nil, true, false},
+		{"down again after the restart", []int32{3}, []int32{2}, false, false},
+		{"still eligible", []int32{3, 2}, nil, false, false},
+		{"no former replica", nil, nil, false, true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			p := kafkatest.Offline([]int32{2}, c.elr, []int32{2})
+			p.OfflineReplicas = c.offline
+			if _, elected := p.LastKnownLeader(); cluster.IDs(p.Electable()) != "[2]" || p.NeedsElection() != c.stuck || elected != c.elected {
+				t.Errorf("got electable %v, needs an election: %t, elected by Kafka: %t", p.Electable(), p.NeedsElection(), elected)
+			}
+			if got := kafkatest.View(p).CheckPartitions().Err().Error(); strings.Contains(got, "3") || strings.Contains(got, "unclean election") != c.stuck {
+				t.Errorf("got %q", got)
+			}
+		})
+	}
+}

@@ -130,10 +130,16 @@ func (v *View) AskEligible(ctx context.Context, access broker.Access, address st
 		return fmt.Errorf("fetching eligible leader replicas: %w", err)
 	}
 	for i, p := range v.Partitions {
-		is := all[p.Topic][p.ID]
-		v.Partitions[i].ELR, v.Partitions[i].LastKnownELR = is.Leaders, is.LastKnown
+		v.Partitions[i].SetEligible(all[p.Topic][p.ID])
 	}
 	return nil
+}
+
+// SetEligible records Kafka's eligible leader replicas, without the brokers that are no longer replicas and so have no data.
+func (p *Partition) SetEligible(e broker.Eligible) {
+	removed := func(id int32) bool { return !slices.Contains(p.Replicas, id) }
+	p.ELR, p.LastKnownELR = slices.DeleteFunc(slices.Clone(e.Leaders), removed), slices.DeleteFunc(slices.Clone(e.LastKnown), removed)
+	p.StaleELR = len(p.ELR) < len(e.Leaders)
 }
 
 // ElectUnclean makes the replica in each partition's Leader field the leader, even if it is out of sync.

@@ -126,6 +126,8 @@ func (v View) CheckPartitions() health.Findings {
 	var f health.Findings
 	for _, p := range v.Partitions {
 		switch {
+		case p.NeedsElection():
+			f.Add("partition "+p.String(), "a leader", "offline until an unclean election; replicas %s", IDs(p.Replicas))
 		case p.Offline():
 			f.Add("partition "+p.String(), "a leader", "offline until one of brokers %s is back with its data; replicas %s", IDs(p.Electable()), IDs(p.Replicas))
 		case p.UnderMinISR():
@@ -287,6 +289,9 @@ type Partition struct {
 	// in KRaft mode, for a partition with fewer than MinISR in-sync replicas; see [Partition.Electable].
 	ELR          []int32 `json:"elr,omitempty"`
 	LastKnownELR []int32 `json:"lastKnownElr,omitempty"`
+	// StaleELR is true if Kafka's ELR also has a broker that is no longer a replica, which ELR omits. A reassignment leaves
+	// one behind if it ends with fewer in-sync replicas than the configured min.insync.replicas.
+	StaleELR bool `json:"-"`
 	// MinISR is the number of in-sync replicas that an acks=all write requires; see [kafka.Version.InSync]. If it is
 	// unknown, it has its lower bound, 1.
 	MinISR int `json:"minIsr"`
@@ -359,10 +364,25 @@ func (p Partition) Preferred() bool {
 // LastKnownLeader returns the replica that the controller elects ahead of all others as soon as its broker is
 // running, even in an unclean election. known is false if there is none.
 func (p Partition) LastKnownLeader() (id int32, known bool) {
-	if !p.Offline() || len(p.ISR)+len(p.ELR) > 0 || len(p.LastKnownELR) != 1 {
+	if !p.Offline() || len(p.ISR)+len(p.ELR) > 0 || p.StaleELR || len(p.LastKnownELR) != 1 {
 		return -1, false
 	}
 	return p.LastKnownELR[0], true
+}
+
+// NoAutomaticElection explains [Partition.NeedsElection].
+const NoAutomaticElection = "Kafka will not elect a leader automatically, because it still lists a former replica as eligible"
+
+// NeedsElection reports whether the last known leader is back, but only an unclean election can make it the leader. The
+// controller elects only replicas, and falls back to the last known leader only if its ELR is empty (PartitionChangeBuilder).
+func (p Partition) NeedsElection() bool {
+	return p.Offline() && p.StaleELR && len(p.ISR)+len(p.ELR) == 0 &&
+		!slices.ContainsFunc(p.Electable(), func(id int32) bool { return slices.Contains(p.OfflineReplicas, id) })
+}
+
+// ElectionHint returns the next step for partitions that need an election. option is the --stack flag, or empty.
+func ElectionHint(partitions []Partition, option string) string {
+	return fmt.Sprintf("preview an unclean leader election with `ops topic elect --unclean %s%s --dry-run`", strings.Join(View{Partitions: partitions}.TopicNames(), " "), option)
 }
 
 // Fullest returns the broker whose replica has the highest log end offset, or -1 if copies has no replica. Ties

@@ -26,7 +26,8 @@ func Replicated(replicas, insync []int32) cluster.Partition {
 // Offline returns partition t-0 as a KRaft controller describes it when its ISR is empty.
 func Offline(replicas, elr, lastKnown []int32) cluster.Partition {
 	p := Replicated(replicas, nil)
-	p.Leader, p.ELR, p.LastKnownELR = -1, elr, lastKnown
+	p.Leader = -1
+	p.SetEligible(broker.Eligible{Leaders: elr, LastKnown: lastKnown})
 	return p
 }
 

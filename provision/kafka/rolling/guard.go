@@ -143,6 +143,9 @@ func (r Roll) evaluateStop(v cluster.View, machine string) (warn health.Findings
 	quorumWarn, quorumBlock := r.CanStopController(v, id)
 	warn, block = append(warn, quorumWarn...), append(block, quorumBlock...)
 	if !r.AllowUnderReplicated {
+		if err := r.checkElections(v.Partitions); err != nil {
+			return nil, err
+		}
 		block = append(block, v.CheckPartitions()...)
 	}
 	if len(block) > 0 {
@@ -208,6 +211,9 @@ func (r Roll) CheckRejoined(ctx context.Context, machine string) error {
 		f.Add(subject, "registered in the cluster", "missing")
 		return f.Err()
 	}
+	if err := r.checkElections(v.With(func(p cluster.Partition) bool { return slices.Contains(p.Replicas, id) })); err != nil {
+		return err
+	}
 	if err := v.CheckReplicas(id, subject).Err(); err != nil {
 		return r.losses().Explain(ctx, v, err)
 	}
@@ -249,7 +255,7 @@ func (r Roll) Joined(ctx context.Context) error {
 			want[l.ID] = machine
 		}
 	}
-	return append(v.CheckBrokers(want), v.CheckPartitions()...).Err()
+	return cmp.Or(r.checkElections(v.Partitions), append(v.CheckBrokers(want), v.CheckPartitions()...).Err())
 }
 
 // Healthy is the cluster-wide health gate. It checks that exactly the declared brokers are registered, that
@@ -259,7 +265,7 @@ func (r Roll) Healthy(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return r.losses().Explain(ctx, v, r.CheckView(v))
+	return cmp.Or(r.checkElections(v.Partitions), r.losses().Explain(ctx, v, r.CheckView(v)))
 }
 
 // CheckView is the part of Healthy that works on a given view.

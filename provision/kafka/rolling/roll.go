@@ -159,6 +159,17 @@ func (r Roll) viewAndElect(ctx context.Context) (cluster.View, error) {
 	return v, r.Admin.Elect(ctx, elect)
 }
 
+// checkElections returns a permanent error if any of the partitions needs an unclean election, because waiting cannot help.
+// That election is left to the operator.
+func (r Roll) checkElections(partitions []cluster.Partition) error {
+	stuck := cluster.View{Partitions: partitions}.With(cluster.Partition.NeedsElection)
+	if len(stuck) == 0 {
+		return nil
+	}
+	return backoff.Permanent(fmt.Errorf("partition %s is offline: %s; %s, run it, and try again",
+		stuck[0], cluster.NoAutomaticElection, cluster.ElectionHint(stuck, r.losses().Option())))
+}
+
 // CheckReach returns an error if any machine cannot reach one of the given host:port addresses. what describes
 // the addresses in the error message.
 func (r Roll) CheckReach(ctx context.Context, addresses []string, what string) error {

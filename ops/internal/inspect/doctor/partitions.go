@@ -5,6 +5,7 @@ import (
 
 	"weir/ops/internal/inspect/status"
 	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
 	"weir/provision/phrase"
 	"weir/provision/remote"
 )
@@ -33,6 +34,8 @@ func (r *Report) Partitions(found status.Status) {
 		fix = freeDiskFirst
 	case r.blocked != "":
 		fix = r.blocked
+	case len(found.NeedElection()) > 0:
+		fix = cluster.NoAutomaticElection + "; " + remote.Plain(cluster.ElectionHint(found.NeedElection(), ""))
 	case len(found.Away) > 0:
 		fix = "restore the services listed above first; find the brokers that hold the replicas with `ops topic describe " + topic + "`"
 	case kafka.VersionOrDefault(found.Kafka.Version).Features.Has(kafka.ElectLeaders):

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"weir/ops/internal/inspect/status"
+	"weir/ops/internal/ui/table"
 	"weir/provision/kafka/cluster"
 )
 
@@ -34,5 +35,21 @@ func TestPartitions(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestPartitions_NamesTheElectionForAStaleELR(t *testing.T) {
+	p := cluster.Partition{Topic: "one", Leader: -1, Replicas: []int32{2}, LastKnownELR: []int32{2}, StaleELR: true}
+	found := status.Status{Kafka: &status.Kafka{Version: "4.4.0"}, Topics: []status.Topic{{Name: "one", Observed: []cluster.Partition{p}}}}
+	var r Report
+	r.Partitions(found)
+	var text strings.Builder
+	if err := status.WriteTable(&text, found, table.Style{}); err != nil || len(r.Findings) != 1 {
+		t.Fatalf("got %v and %+v", err, r)
+	}
+	for _, got := range []string{r.Findings[0].Fix, text.String()} {
+		if !strings.Contains(got, cluster.NoAutomaticElection) || !strings.Contains(got, "`ops topic elect --unclean one --dry-run`") {
+			t.Errorf("got %q, want the cause and the election", got)
+		}
 	}
 }

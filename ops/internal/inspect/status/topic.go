@@ -93,3 +93,11 @@ func topicsOf(declared []inventory.Topic, view cluster.View, electableKnown bool
 	slices.SortFunc(topics, func(a, b Topic) int { return strings.Compare(a.Name, b.Name) })
 	return topics
 }
+
+// NeedElection returns the partitions that stay offline until an unclean election.
+func (s Status) NeedElection() (all []cluster.Partition) {
+	for _, t := range s.Topics {
+		all = append(all, cluster.View{Partitions: t.Observed}.With(cluster.Partition.NeedsElection)...)
+	}
+	return all
+}

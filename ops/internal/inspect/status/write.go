@@ -101,6 +101,10 @@ func WriteTable(w io.Writer, s Status, style table.Style) error {
 	for _, m := range s.Waiting {
 		fmt.Fprintf(&out, "pending: %s\n", table.Clean(m.String()))
 	}
+	if stuck := s.NeedElection(); len(stuck) > 0 {
+		fmt.Fprintf(&out, "\n%s: %s\n%s\n", style.Bad(phrase.Count(len(stuck), "partition")+" without a leader"), cluster.NoAutomaticElection,
+			hint.Line("before any repair, "+table.Clean(cluster.ElectionHint(stuck, ""))))
+	}
 	writeMaintenance(&out, s.Kafka)
 	writeUnfinished(&out, s)
 	writeHealth(&out, s, style)

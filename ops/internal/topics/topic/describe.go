@@ -58,6 +58,9 @@ type State struct {
 	LastStable *int64 `json:"lastStable,omitempty"`
 	// Bytes is the total size of the replicas on the brokers that responded, or -1 if the client may not read it.
 	Bytes int64 `json:"bytes"`
+
+	// election is the next step if only an unclean election can give the partition a leader.
+	election string
 }
 
 // Describe describes one topic. It returns kafka.ErrNoTopic if the topic does not exist.
@@ -92,6 +95,9 @@ func Describe(ctx context.Context, s *connection.Session, name string) (Descript
 		}
 		if p.Offline() {
 			state.Electable = p.Electable()
+		}
+		if p.NeedsElection() {
+			state.election = cluster.ElectionHint([]cluster.Partition{p}, "")
 		}
 		d.Partitions = append(d.Partitions, state)
 		if failed[at] != nil {
@@ -175,7 +181,9 @@ func Write(w io.Writer, d Description, style table.Style) error {
 		return err
 	}
 	for _, p := range d.Partitions {
-		if len(p.Electable) > 0 {
+		if p.election != "" {
+			fmt.Fprintf(&out, "\npartition %d is offline: %s; %s\n", p.ID, cluster.NoAutomaticElection, table.Clean(p.election))
+		} else if len(p.Electable) > 0 {
 			fmt.Fprintf(&out, "\npartition %d is offline until broker %s comes back with its data intact\n", p.ID, strings.Join(strings.Fields(IDs(p.Electable)), " or "))
 		}
 		if p.LastStable != nil {

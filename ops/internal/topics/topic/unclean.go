@@ -84,6 +84,9 @@ func lost(p cluster.Partition, copies map[int32]cluster.Copy, marks map[int32]ma
 		all = append(all, fmt.Sprintf("broker %d still has its data, including %s missing from the new leader; start that broker instead to avoid data loss",
 			id, phrase.Count(int(max(0, mark-copies[p.Leader].End)), "acknowledged record")))
 	}
+	if len(copies) == len(p.Replicas) {
+		return "all replicas are running and none has more records, so the election loses none"
+	}
 	if len(all) == 0 {
 		return "no other running replica has more records"
 	}

@@ -25,3 +25,10 @@ func TestLost_ReportsRecordsOnStoppedBroker(t *testing.T) {
 		}
 	}
 }
+
+func TestLost_NothingIfAllReplicasRun(t *testing.T) {
+	p := cluster.Partition{Topic: "one", Leader: 2, Replicas: []int32{2}, LastKnownELR: []int32{2}, StaleELR: true}
+	if got := lost(p, map[int32]cluster.Copy{2: {End: 202}}, nil); !strings.Contains(got, "the election loses none") {
+		t.Errorf("got %q", got)
+	}
+}
