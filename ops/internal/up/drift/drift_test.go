@@ -91,10 +91,12 @@ func TestReport_UnreachableMachineCountsAsDrift(t *testing.T) {
 
 func TestWriteText_ExplainsDriftThatUpCannotFix(t *testing.T) {
 	for _, c := range []struct{ found, expected, want string }{
-		{"2 replicas", "3", "to correct the drift, run `ops repair --stack prod`\n"},
-		{"5 partitions", "2", "run `ops repair --stack prod`; first declare 5 partitions for topic clicks in the stack file"},
-		{"2 partitions", "5", "to correct the drift, run `ops repair --stack prod`\n"},
-		{"7200000", "3600000", "to correct the drift, run `ops repair --stack prod`\n"},
+		{"2 replicas", "3", "to correct the drift, run `ops repair --revert-topics --stack prod`\n"},
+		{"5 partitions", "2", "run `ops repair --revert-topics --stack prod`; first declare 5 partitions for topic clicks in the stack file"},
+		{"2 partitions", "5", "to correct the drift, run `ops repair --revert-topics --stack prod`\n"},
+		{"7200000", "3600000", "to correct the drift, run `ops repair --revert-topics --stack prod`\n"},
+		{"gone", "the topic to exist", "to correct the drift, run `ops repair --stack prod`\n"},
+		{"could not be inspected: timeout", "a response from a broker", "to correct the drift, run `ops repair --stack prod`\n"},
 	} {
 		r, err := New("prod", []drive.Resource{resource(t, "Topic", "clicks", fmt.Sprintf(`{"drift": {"cluster": [{"kind": "topic", "target": "clicks", "found": %q, "expected": %q}]}}`, c.found, c.expected))})
 		if err != nil {

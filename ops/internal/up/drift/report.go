@@ -162,6 +162,9 @@ func (b *builder) container(r drive.Resource, out outputs) {
 	}
 }
 
+// These mark the differences of a resource that could not be compared with its applied state.
+const foundGone, expectedResponse = "gone", "a response from a broker"
+
 // addClusterResource adds a topic or a user, which does not belong to any machine.
 func (b *builder) addClusterResource(r drive.Resource, out outputs) {
 	kind := strings.ToLower(r.Type)
@@ -170,9 +173,9 @@ func (b *builder) addClusterResource(r drive.Resource, out outputs) {
 	}
 	switch {
 	case r.Gone:
-		add("gone", "the "+kind+" to exist")
+		add(foundGone, "the "+kind+" to exist")
 	case out.Unreachable != "":
-		add("could not be inspected: "+out.Unreachable, "a response from a broker")
+		add("could not be inspected: "+out.Unreachable, expectedResponse)
 	}
 	for _, list := range out.Drift {
 		for _, d := range list {

@@ -63,6 +63,11 @@ func diffLine(line string, style table.Style) string {
 	return style.Faint(text)
 }
 
+// needsRevert reports whether a difference is a manual change of a topic, which a plain repair keeps.
+func needsRevert(d Difference) bool {
+	return d.Kind == "topic" && d.Found != foundGone && d.Expected != expectedResponse
+}
+
 // summaryLine returns the last line of the report.
 func summaryLine(r Report, style table.Style) string {
 	unreachable := 0
@@ -73,6 +78,9 @@ func summaryLine(r Report, style table.Style) string {
 	}
 	name := "stack " + table.Clean(r.Stack)
 	hint := "to correct the drift, run `ops repair --stack " + table.Clean(r.Stack) + "`"
+	if slices.ContainsFunc(r.Cluster, needsRevert) {
+		hint = "to correct the drift, run `ops repair --revert-topics --stack " + table.Clean(r.Stack) + "`"
+	}
 	if r.hasWrongMount() {
 		hint = "mount the data disks first (" + mount.Manual + "); then, " + hint
 	}
