@@ -12,9 +12,11 @@ import (
 	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
+	"weir/ops/internal/topics/config"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/internaltopic"
 	"weir/provision/phrase"
 )
 
@@ -55,6 +57,9 @@ func checkPartitions(ctx context.Context, c *checker, r *recorder) {
 		r.fail(c.uncheckedCluster(minISRSetting, s.err))
 	}
 	r.warnTopics(needsAllWarnings(c.cluster, topics, s))
+	for _, warning := range internalWarnings(s) {
+		r.warn(warning)
+	}
 	partitions, internal := 0, 0
 	for _, t := range topics {
 		partitions += len(t.Observed)
@@ -108,6 +113,13 @@ func evalReplicas(c inventory.Cluster, topics []status.Topic, moving map[string]
 			name := p.String()
 			if slices.Contains(moving[t.Name], p.ID) && p.UnderReplicated() && !p.Offline() {
 				reassigning = append(reassigning, name)
+				continue
+			}
+			if p.NeedsElection() {
+				f = append(f, report.Finding{
+					Kind: report.OfflinePartition, Topic: t.Name, Machine: machinesOf(c, p.Electable()), Found: "partition " + name + " is offline: " + cluster.NoAutomaticElection,
+					Expected: "a leader", Next: cluster.ElectionHint([]cluster.Partition{p}, ""),
+				})
 				continue
 			}
 			for _, b := range p.Missing() {
@@ -188,6 +200,23 @@ func needsAllWarnings(c inventory.Cluster, topics []status.Topic, s settings) (n
 		names, warnings = names[:maxFindings], append(warnings[:maxFindings:maxFindings], fmt.Sprintf("and %d more topics", more))
 	}
 	return names, warnings
+}
+
+// internalWarnings describes the settings of Kafka's and weir's own topics that endanger their state.
+func internalWarnings(s settings) (all []string) {
+	for _, name := range slices.Sorted(maps.Keys(s.topics)) {
+		if !internaltopic.Reserved(name) {
+			continue
+		}
+		effective := s.topics[name].effective
+		if err := internaltopic.CheckPolicy(name, effective); err != nil && effective[policySetting] != "" {
+			all = append(all, fmt.Sprintf("%v, but has %s; restore it with `ops config set topic %s cleanup.policy=POLICY`", err, status.Sanitize(effective[policySetting]), name))
+		}
+		if warning := config.SizeWarning(effective, config.TopicSizeKey); warning != "" {
+			all = append(all, fmt.Sprintf("topic %s: %s; raise it with `ops config set topic %s max.message.bytes=1048588`", name, warning, name))
+		}
+	}
+	return all
 }
 
 // evalInternal reports internal topics with too few replicas. If they were created while there was only one

@@ -41,7 +41,11 @@ func checkProbe(ctx context.Context, c *checker, r *recorder) {
 		r.note("broker %d on %s, %s-%d from offset %d: %d acknowledged, %s", p.leader, brokerMachine(c.cluster, p.leader),
 			ProbeTopic, p.partition, p.from, len(p.acked), p.acked)
 	}
-	r.note("messages read back: %d lost, %d duplicated, %d out of order", lost, twice, disordered)
+	missing := "lost"
+	if slices.ContainsFunc(results, func(p partitionProbe) bool { return p.err != nil }) {
+		missing = "not read" // a probe that ended early proves no loss
+	}
+	r.note("messages read back: %d %s, %d duplicated, %d out of order", lost, missing, twice, disordered)
 	r.summarize("%d messages through %s, %s", len(all), phrase.Count(leading(results), "leader"), all)
 }
 

@@ -16,13 +16,16 @@ import (
 	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
+	"weir/ops/internal/topics/config"
 	"weir/provision/broker"
 	"weir/provision/kafka"
+	"weir/provision/kafka/internaltopic"
 )
 
 // Topic configs that the checks inspect.
 const (
 	minISRSetting  = "min.insync.replicas"
+	policySetting  = "cleanup.policy"
 	uncleanSetting = "unclean.leader.election.enable"
 )
 
@@ -37,7 +40,7 @@ const topicConfigSources = 3
 // settings holds the effective configs and the reassignments in progress.
 type settings struct {
 	// topics holds each topic's configs: all of them for declared topics, and only the configs for writes,
-	// tiering and restores for other topics.
+	// tiering and restores for other topics, and the policy and size limit of internal topics.
 	topics map[string]topicSettings
 	// throttled holds the undeclared broker-level throttles, by machine.
 	throttled map[string][]string
@@ -198,6 +201,9 @@ func (c *checker) queryBrokerSettings(machine string, topics []string) (brokerSe
 		q := broker.ConfigQuery{Subject: broker.Topic(topic)}
 		if !declared[topic] {
 			q.Names = slices.Concat([]string{minISRSetting, kafka.TieredTopicKey, kafka.RestoreMarker}, broker.TopicThrottles)
+			if internaltopic.Reserved(topic) {
+				q.Names = append(q.Names, policySetting, config.TopicSizeKey)
+			}
 		}
 		queries = append(queries, q)
 	}

@@ -1,0 +1,33 @@
+package verify
+
+import (
+	"strings"
+	"testing"
+
+	"weir/ops/internal/inspect/status"
+	"weir/provision/kafka/cluster"
+)
+
+func TestInternalWarnings(t *testing.T) {
+	for _, c := range []struct{ topic, policy, size, want string }{
+		{"__consumer_offsets", "compact", "1048588", ""},
+		{"__consumer_offsets", "", "", ""},
+		{"__consumer_offsets", "delete", "1048588", "needs cleanup.policy: compact, but has delete"},
+		{"__consumer_offsets", "compact", "100", "max.message.bytes=100 is below"},
+		{"clicks", "delete", "100", ""},
+	} {
+		effective := map[string]string{policySetting: c.policy, "max.message.bytes": c.size}
+		got := strings.Join(internalWarnings(settings{topics: map[string]topicSettings{c.topic: {effective: effective}}}), "\n")
+		if (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
+			t.Errorf("%+v: got %q", c, got)
+		}
+	}
+}
+
+func TestEvalReplicas_NamesTheElectionForAStaleELR(t *testing.T) {
+	p := cluster.Partition{Topic: "one", Leader: -1, Replicas: []int32{2}, LastKnownELR: []int32{2}, StaleELR: true}
+	got := evalReplicas(article(), []status.Topic{{Name: "one", Observed: []cluster.Partition{p}}}, nil)
+	if len(got) != 1 || got[0].Machine != "node3" || !strings.Contains(got[0].Next, "`ops topic elect --unclean one --dry-run`") {
+		t.Errorf("got %+v, want only the election, on node3", got)
+	}
+}
