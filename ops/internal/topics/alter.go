@@ -110,6 +110,11 @@ func (a commands) alterTopic(ctx context.Context, s *connection.Session, k *app.
 		_, err := fmt.Fprintf(a.Console.Out, "topic %s is already up to date; no changes were made\n", name)
 		return err
 	}
+	if k.DryRun { // otherwise the change itself is rejected
+		if err := admin.ValidateSettings(ctx, name, change); err != nil {
+			return err
+		}
+	}
 	for _, line := range topic.Differences(want, current) {
 		fmt.Fprintln(a.Console.Out, line)
 	}
@@ -117,6 +122,9 @@ func (a commands) alterTopic(ctx context.Context, s *connection.Session, k *app.
 		a.Console.Warn(kafka.KeyRemappingWarning)
 	}
 	a.warnNeedsAll(want, s.Cluster)
+	if internaltopic.Is(name) {
+		a.warnSmallMessages(change.Set, config.TopicSizeKey)
+	}
 	for _, j := range jobsOf(s.Cluster, name) {
 		if j.Kind == stack.Producer && kafka.Compacts(want.Config["cleanup.policy"]) {
 			a.Console.Warn("job " + j.Name + " will fail: it produces records without a key, which a topic with cleanup.policy=compact rejects")
@@ -127,6 +135,9 @@ func (a commands) alterTopic(ctx context.Context, s *connection.Session, k *app.
 		return err
 	}
 	predict := func() ([]expiry.Expiry, error) {
+		if restoresCompaction(name, change) {
+			return nil, nil
+		}
 		return expiry.OfTopic(ctx, admin, current, want.Config, s.Cluster.RequireConfirmation)
 	}
 	return a.changeSettings(ctx, k, "alter topic "+name, predict, func() error {
@@ -139,4 +150,11 @@ func (a commands) alterTopic(ctx context.Context, s *connection.Session, k *app.
 		}
 		return a.topicReady(ctx, admin, want, "altered")
 	})
+}
+
+// restoresCompaction reports whether a change only gives one of Kafka's or weir's own topics the compaction that it was
+// created with. Its owner reads only the last record of each key, so nothing that it needs expires.
+func restoresCompaction(name string, c kafka.TopicChange) bool {
+	return internaltopic.Reserved(name) && len(c.Set) == 1 && len(c.Unset) == 0 && c.Set["cleanup.policy"] == "compact" &&
+		internaltopic.CheckPolicy(name, nil) != nil && internaltopic.CheckPolicy(name, c.Set) == nil
 }

@@ -194,6 +194,7 @@ func (a commands) setBroker(ctx context.Context, s *connection.Session, k *app.C
 	if err := config.Alter(ctx, s, target, change, true); err != nil {
 		return err
 	}
+	a.warnBrokerDefaults(ctx, s, view, change.Set)
 	predict := func() ([]expiry.Expiry, error) { return brokerExpiries(ctx, s, view, target, change) }
 	return a.changeSettings(ctx, k, "change the settings of "+target.String(), predict, func() error {
 		if err := config.Alter(ctx, s, target, change, false); err != nil {

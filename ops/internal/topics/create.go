@@ -14,6 +14,7 @@ import (
 	"weir/ops/internal/app"
 	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/topics/config"
 	"weir/provision/hint"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
@@ -63,6 +64,10 @@ value is set, so that the topic accepts writes while one broker is down. To over
 			if err := internaltopic.CheckCreate(want.Name, want.Partitions, want.Config); err != nil {
 				return exit.Usage(err)
 			}
+			a.warnFewReplicas(want, brokers)
+			if internaltopic.Is(want.Name) {
+				a.warnSmallMessages(want.Config, config.TopicSizeKey)
+			}
 			if s.IsClient() {
 				if known.MinInsyncReplicas, err = a.inheritedMinISR(ctx, s, view, want); err != nil {
 					return err
@@ -84,6 +89,11 @@ func (a commands) createTopic(ctx context.Context, s *connection.Session, k *app
 		return topicExists(want.Name)
 	} else if !errors.Is(err, kafka.ErrNoTopic) {
 		return err
+	}
+	if k.DryRun { // otherwise the creation itself is rejected
+		if err := admin.ValidateCreate(ctx, want); err != nil {
+			return err
+		}
 	}
 	fmt.Fprintf(a.Console.Out, "create topic %s: %s, %s%s\n", want.Name, phrase.Count(int(want.Partitions), "partition"),
 		phrase.Count(int(want.ReplicationFactor), "replica"), settings(want.Config))

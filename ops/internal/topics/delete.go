@@ -59,6 +59,11 @@ func (a commands) deleteTopic(ctx context.Context, s *connection.Session, k *app
 		size = table.Bytes(bytes) + " across all replicas"
 	}
 	fmt.Fprintf(a.Console.Out, "delete topic %s: %s, %s, %s\n", name, phrase.Count(len(d.Partitions), "partition"), phrase.Count(int(records), "offset"), size)
+	all, problems := d.Deletion()
+	if all.Records > 0 {
+		problems = append(problems, countUnread(ctx, s, all)...)
+	}
+	a.warnUnread(all, "the topic's records", problems)
 	a.warnOfDependents(ctx, s, name)
 	err = a.ConfirmDeclared(k, s.Cluster, name, "if you delete it manually, the next `ops up` recreates it empty; to delete it permanently, set deleteData: "+
 		"true on the topic and run `ops up`, then remove the topic from the stack file and run `ops up --yes-delete-data`")

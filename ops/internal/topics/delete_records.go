@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -14,9 +12,7 @@ import (
 	"weir/ops/internal/connection"
 	"weir/ops/internal/date"
 	"weir/ops/internal/exit"
-	"weir/ops/internal/topics/group"
 	"weir/ops/internal/topics/topic"
-	"weir/ops/internal/ui/table"
 	"weir/provision/hint"
 	"weir/provision/kafka/internaltopic"
 	"weir/provision/phrase"
@@ -63,9 +59,6 @@ older records that follow it are kept. --before-time 0s empties the topic.`,
 			if err := s.RequireOnTopic(ctx, args[0], "Delete"); err != nil {
 				return err
 			}
-			if err := s.RequireOnTopic(ctx, args[0], "Delete"); err != nil {
-				return err
-			}
 			d, err := topic.PlanDeletion(ctx, s, args[0], *ids, *offset, before)
 			if err != nil {
 				return err
@@ -77,18 +70,7 @@ older records that follow it are kept. --before-time 0s empties the topic.`,
 }
 
 func (a commands) deleteRecords(ctx context.Context, s *connection.Session, k *app.Consent, f app.Format, d topic.Deletion) error {
-	a.noteHiddenGroups()
-	groups, problems, err := group.DescribeLag(ctx, s, nil)
-	if err != nil {
-		problems = append(problems, err.Error())
-	}
-	for _, g := range groups {
-		for _, p := range g.Partitions {
-			if n := d.Unread(p.ID, p.Committed); p.Topic == d.Topic && n > 0 {
-				d.UnreadBy[g.Name] += n
-			}
-		}
-	}
+	problems := countUnread(ctx, s, d)
 	if err := a.Show(f, d, d.Write); err != nil {
 		return err
 	}
@@ -98,17 +80,9 @@ func (a commands) deleteRecords(ctx context.Context, s *connection.Session, k *a
 	}
 	what := phrase.Count(d.Records, "record") + " of topic " + d.Topic
 	a.Console.Warn("this permanently deletes " + what + ", even if a mirror or backup has not copied them")
-	for _, name := range slices.Sorted(maps.Keys(d.UnreadBy)) {
-		a.Console.Warn(fmt.Sprintf("group %s has not read %d of them", table.Clean(name), d.UnreadBy[name]))
-	}
+	a.warnUnread(d, "them", problems)
 	if len(d.UnreadBy) > 0 {
 		a.Console.Note("with auto.offset.reset=latest, the default, such a group skips the remaining records too (docs/topics.md#delete-records)")
-	}
-	if len(problems) > 0 {
-		a.Console.Warn("cannot check all consumer groups: " + table.Clean(problems[0]))
-	}
-	if s.IsClient() {
-		a.Console.Note("groups that you may not describe are not checked")
 	}
 	a.warnOfDependents(ctx, s, d.Topic)
 	if !k.DryRun && !k.DeleteData {

@@ -257,7 +257,7 @@ func asUsageError(err error) error {
 }
 
 // warnFewer warns about topics that, with the new replication factor, will reject writes while one of their
-// brokers is down.
+// brokers is down, and about internal topics with too few replicas.
 func (a commands) warnFewer(ctx context.Context, s *connection.Session, moves []reassign.Move, w reassign.Request) error {
 	if w.Replicas == 0 {
 		return nil
@@ -276,6 +276,7 @@ func (a commands) warnFewer(ctx context.Context, s *connection.Session, moves []
 	for _, t := range topics {
 		t.ReplicationFactor = int16(w.Replicas)
 		a.warnNeedsAll(t, s.Cluster)
+		a.warnFewReplicas(t, len(s.Cluster.Kafka.Brokers))
 	}
 	return err
 }

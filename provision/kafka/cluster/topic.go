@@ -135,6 +135,14 @@ func (a *Admin) Create(ctx context.Context, t kafka.Topic) error {
 	})
 }
 
+func detailOf(t kafka.Topic) *sarama.TopicDetail {
+	config := make(map[string]*string, len(t.Config))
+	for k, v := range t.Config {
+		config[k] = &v
+	}
+	return &sarama.TopicDetail{NumPartitions: t.Partitions, ReplicationFactor: t.ReplicationFactor, ConfigEntries: config}
+}
+
 // create creates several topics in one request.
 func (a *Admin) create(ctx context.Context, topics []kafka.Topic) ([]struct{}, []error) {
 	details := map[string]*sarama.TopicDetail{}
@@ -143,11 +151,7 @@ func (a *Admin) create(ctx context.Context, topics []kafka.Topic) ([]struct{}, [
 		if unplaced[i] != nil {
 			continue
 		}
-		config := make(map[string]*string, len(t.Config))
-		for k, v := range t.Config {
-			config[k] = &v
-		}
-		details[t.Name] = &sarama.TopicDetail{NumPartitions: t.Partitions, ReplicationFactor: t.ReplicationFactor, ConfigEntries: config}
+		details[t.Name] = detailOf(t)
 		if assignments[i] != nil {
 			setAssignment(details[t.Name], assignments[i])
 		}
@@ -219,6 +223,36 @@ func (a *Admin) Change(ctx context.Context, name string, c kafka.TopicChange) er
 		return nil
 	}
 	return add(false)
+}
+
+// ValidateCreate asks Kafka whether it accepts a new topic's name and settings. Old versions, whose topics are written to
+// ZooKeeper, cannot tell.
+func (a *Admin) ValidateCreate(ctx context.Context, t kafka.Topic) error {
+	if a.registry != nil {
+		return nil
+	}
+	return a.change(ctx, "validating topic "+t.Name, func(_ sarama.Client, admin sarama.ClusterAdmin) error {
+		const validateOnly = true
+		if err := admin.CreateTopic(t.Name, detailOf(t), validateOnly); !errors.Is(err, sarama.ErrInvalidReplicationFactor) {
+			return err
+		}
+		return nil // Create may assign replicas to brokers that are down
+	})
+}
+
+// ValidateSettings is like [Admin.ValidateCreate] for the settings of a change.
+func (a *Admin) ValidateSettings(ctx context.Context, name string, c kafka.TopicChange) error {
+	if a.registry != nil || len(c.Set)+len(c.Unset) == 0 {
+		return nil
+	}
+	return a.change(ctx, "validating the configuration of topic "+name, func(_ sarama.Client, admin sarama.ClusterAdmin) error {
+		b, err := admin.Controller()
+		if err != nil {
+			return err
+		}
+		const validateOnly = true
+		return broker.Alter(b, broker.Topic(name), broker.Change{Set: c.Set, Unset: c.Unset}, validateOnly)
+	})
 }
 
 // Delete deletes a topic and all of its messages. It succeeds if the topic does not exist.

@@ -95,6 +95,9 @@ func (r Run) ResumeIfIdle(ctx context.Context, record Record) error {
 	if err != nil || len(active) > 0 {
 		return err
 	}
+	if len(record.Throttles) > 0 {
+		r.OnResult("removing the throttles and cordons that an earlier reassignment left behind")
+	}
 	return r.Resume(ctx, record, nil)
 }
 

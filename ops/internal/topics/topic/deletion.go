@@ -92,6 +92,20 @@ func PlanDeletion(ctx context.Context, s *connection.Session, name string, ids [
 	return d, nil
 }
 
+// Deletion returns the records that are deleted together with the topic. problems names the partitions that it omits.
+func (d Description) Deletion() (all Deletion, problems []string) {
+	all = Deletion{Topic: d.Name, UnreadBy: map[string]int64{}}
+	for _, p := range d.Partitions {
+		if p.Earliest < 0 || p.Latest < 0 {
+			problems = append(problems, fmt.Sprintf("the offsets of partition %d are unknown", p.ID))
+			continue
+		}
+		all.Partitions = append(all.Partitions, Cut{p.ID, p.Earliest, p.Latest, p.Latest})
+		all.Records += p.Latest - p.Earliest
+	}
+	return all, problems
+}
+
 // Unread returns the number of deleted offsets in a partition that are at or after a committed offset.
 func (d Deletion) Unread(partition int32, committed int64) int64 {
 	if i := slices.IndexFunc(d.Partitions, func(c Cut) bool { return c.ID == partition }); i >= 0 {
