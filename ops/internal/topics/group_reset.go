@@ -80,7 +80,7 @@ With only --save, the offsets are saved and nothing is reset, so the group may b
 			r.target.Time = &at
 		}
 		if file != "" {
-			if r.target.Saved, err = readOffsets(file, r.name); err != nil {
+			if r.target.Saved, err = a.readOffsets(file, r.name); err != nil {
 				return exit.Usage(err)
 			}
 		}
@@ -98,13 +98,16 @@ With only --save, the offsets are saved and nothing is reset, so the group may b
 	return c
 }
 
-func readOffsets(path, name string) (map[wire.Partition]int64, error) {
+func (a commands) readOffsets(path, name string) (map[wire.Partition]int64, error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
-	offsets, err := group.ReadOffsets(file, name)
+	offsets, warning, err := group.ReadOffsets(file, name)
+	if warning != "" {
+		a.Console.Warn(path + ": " + warning)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}

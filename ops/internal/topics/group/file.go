@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -13,6 +14,8 @@ import (
 	"golang.org/x/text/transform"
 
 	"weir/ops/internal/drive/newfile"
+	"weir/provision/phrase"
+	"weir/provision/remote"
 	"weir/provision/wire"
 )
 
@@ -21,28 +24,29 @@ const maxFileBytes = 16 << 20
 
 // ReadOffsets reads a group's offsets in the CSV format of kafka-consumer-groups.sh: topic,partition,offset on each line, or
 // group,topic,partition,offset if the file has several groups. It accepts a header, and the separators and encodings of
-// spreadsheets.
-func ReadOffsets(file io.Reader, group string) (map[wire.Partition]int64, error) {
+// spreadsheets. The warning names the groups whose lines it has skipped, because one of them may be a misspelling.
+func ReadOffsets(file io.Reader, group string) (_ map[wire.Partition]int64, warning string, _ error) {
 	text, err := io.ReadAll(io.LimitReader(transform.NewReader(file, unicode.BOMOverride(transform.Nop)), maxFileBytes+1))
 	switch {
 	case err != nil:
-		return nil, err
+		return nil, "", err
 	case len(text) > maxFileBytes:
-		return nil, fmt.Errorf("the file is larger than %d MiB", maxFileBytes>>20)
+		return nil, "", fmt.Errorf("the file is larger than %d MiB", maxFileBytes>>20)
 	case bytes.IndexByte(text, 0) >= 0:
-		return nil, errors.New("the file contains NUL bytes; save it as CSV with UTF-8 encoding")
+		return nil, "", errors.New("the file contains NUL bytes; save it as CSV with UTF-8 encoding")
 	}
 	text = []byte(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(text)))
 	r := csv.NewReader(bytes.NewReader(text))
 	r.Comma, r.FieldsPerRecord = separator(text), -1
 	r.TrimLeadingSpace = r.Comma != '\t'
 	offsets, columns := map[wire.Partition]int64{}, 0
+	var others []string
 	for {
 		cells, err := r.Read()
 		if err == io.EOF {
 			break
 		} else if err != nil {
-			return nil, err
+			return nil, "", err
 		}
 		if cells = trimCells(cells); len(cells) == 0 {
 			continue
@@ -53,19 +57,25 @@ func ReadOffsets(file io.Reader, group string) (map[wire.Partition]int64, error)
 		}
 		line, _ := r.FieldPos(0)
 		if len(cells) != columns || columns < 3 || columns > 4 {
-			return nil, fmt.Errorf("line %d: expected topic,partition,offset on every line, or group,topic,partition,offset", line)
+			return nil, "", fmt.Errorf("line %d: expected topic,partition,offset on every line, or group,topic,partition,offset", line)
 		}
 		if first && strings.EqualFold(strings.Join(cells[columns-3:], ","), "topic,partition,offset") {
 			continue
 		}
 		if err := addOffset(offsets, cells, group); err != nil {
-			return nil, fmt.Errorf("line %d: %w", line, err)
+			return nil, "", fmt.Errorf("line %d: %w", line, err)
+		}
+		if columns == 4 && cells[0] != group {
+			others = append(others, quote(remote.Plain(cells[0])))
 		}
 	}
-	if len(offsets) == 0 {
-		return nil, fmt.Errorf("the file has no offsets for group %s", group)
+	if len(others) > 0 {
+		warning = fmt.Sprintf("skipped %s of other groups: %s", phrase.Count(len(others), "line"), phrase.List(slices.Compact(slices.Sorted(slices.Values(others)))))
 	}
-	return offsets, nil
+	if len(offsets) == 0 {
+		return nil, warning, fmt.Errorf("the file has no offsets for group %s", group)
+	}
+	return offsets, warning, nil
 }
 
 // separator returns the last separator on the first line, because only the first cell can contain another one.

@@ -20,7 +20,7 @@ func TestReadOffsets_AcceptsSavedForms(t *testing.T) {
 		"spaces before quotes": "orders, \"0\", 7\norders, 1, 1234\norders,0,7\n",
 		"UTF-16":               "\xff\xfe" + strings.Join(strings.Split("orders,0,7\norders,1,1234", ""), "\x00") + "\x00",
 	} {
-		if got, err := ReadOffsets(strings.NewReader(text), "billing"); err != nil || !maps.Equal(got, want) {
+		if got, _, err := ReadOffsets(strings.NewReader(text), "billing"); err != nil || !maps.Equal(got, want) {
 			t.Errorf("%s: got %v, %v; want %v", name, got, err, want)
 		}
 	}
@@ -39,8 +39,21 @@ func TestReadOffsets_NamesTheCause(t *testing.T) {
 		"o\x00r\x00":                         "UTF-8",
 		strings.Repeat("\n", maxFileBytes+1): "larger than 16 MiB",
 	} {
-		if _, err := ReadOffsets(strings.NewReader(text), "billing"); err == nil || !strings.Contains(err.Error(), want) {
+		if _, _, err := ReadOffsets(strings.NewReader(text), "billing"); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.40q: got %v, want %q", text, err, want)
+		}
+	}
+}
+
+func TestReadOffsets_NamesSkippedGroups(t *testing.T) {
+	for text, want := range map[string]string{
+		"orders,0,7\n": "",
+		"group,topic,partition,offset\nbilling,orders,0,7\n":         "",
+		"billing,orders,0,7\nbiling,orders,1,1\nbiling,orders,2,1\n": `skipped 2 lines of other groups: "biling"`,
+		"Billing,orders,0,7\n": `skipped 1 line of other groups: "Billing"`,
+	} {
+		if _, got, _ := ReadOffsets(strings.NewReader(text), "billing"); got != want {
+			t.Errorf("%q: got %q, want %q", text, got, want)
 		}
 	}
 }
@@ -49,7 +62,7 @@ func FuzzReadOffsets(f *testing.F) {
 	f.Add([]byte("orders,0,7\n"))
 	f.Add([]byte("\xff\xfeg;\"a\";1;2\r\n"))
 	f.Fuzz(func(t *testing.T, text []byte) {
-		offsets, err := ReadOffsets(bytes.NewReader(text), "g")
+		offsets, _, err := ReadOffsets(bytes.NewReader(text), "g")
 		if (err == nil) == (len(offsets) == 0) {
 			t.Fatalf("got %v and %v, want exactly one of them", offsets, err)
 		}
