@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"weir/ops/internal/access/denial"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/root"
 	"weir/ops/internal/stacks/client"
@@ -20,6 +21,8 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
 	"weir/provision/kafka/kafkatest"
+	"weir/provision/remote"
+	"weir/provision/remote/remotetest"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
 )
@@ -55,6 +58,7 @@ func TestClientConfig_WithJVM(t *testing.T) {
 	f.addUser(t, "tuner", access.ACL{Resource: access.Topic, Name: "team.a", Operation: "AlterConfigs"}, access.ACL{Resource: access.Topic, Name: "team.", Prefix: true, Operation: access.Describe})
 	t.Run("formats", f.testFormats)
 	t.Run("commands", f.testCommands)
+	t.Run("denials", f.testDenials)
 }
 
 func check(t *testing.T, err error) {
@@ -246,6 +250,29 @@ func (f clientFixture) testCommands(t *testing.T) {
 	} {
 		if _, all, code := runOps(t, "a\nb\n", c.line); code != c.code || !regexp.MustCompile("(?s)"+c.want).MatchString(all) {
 			t.Errorf("ops %s: got exit code %d, want %d and %q", c.line, code, c.code, c.want)
+		}
+	}
+}
+
+// testDenials checks that ops doctor would list only what the commands of testCommands were asked to do.
+func (f clientFixture) testDenials(t *testing.T) {
+	text, err := os.ReadFile(f.Log)
+	check(t, err)
+	var journal []byte
+	for line := range strings.Lines(string(text)) {
+		if strings.Contains(line, " is Denied ") {
+			journal = append(journal, "1767323040.000001 one kafka[7]: "+line...)
+		}
+	}
+	machine := remotetest.New("one").On(remotetest.Any(), func(remote.Script, []byte) (remote.Result, error) { return remote.Result{Stdout: journal}, nil })
+	log, err := denial.Read(t.Context(), machine, nil)
+	check(t, err)
+	if log.Probes == 0 || len(log.Entries) == 0 {
+		t.Errorf("got %d probes and %d other denials, want both", log.Probes, len(log.Entries))
+	}
+	for _, e := range log.Entries {
+		if !regexp.MustCompile(`^(orders|payroll|team\.[ab]|billing|shop)$`).MatchString(e.Request.Name) {
+			t.Errorf("got the denial %+v, on a resource that no command has named", e)
 		}
 	}
 }

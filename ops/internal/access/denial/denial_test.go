@@ -88,13 +88,16 @@ func summarize(messages ...string) ([]Denial, int) {
 	}}
 	rules := rulesOf("shop", has.ACLs())
 	has.Write = []string{"revoked"}
+	other := access.Permissions{Groups: []string{"pay.*", "app"}, Rules: []access.Rules{
+		{Allow: []string{"Write"}, TransactionalIDs: []string{"pay.tx"}, Hosts: []string{"10.0.0.7"}}, {Allow: []string{"Read"}, Groups: []string{"*"}},
+	}}
 	var entries []Entry
 	for _, m := range messages {
 		if e, ok := parse(journalPrefix + strings.TrimSuffix(m, "\n")); ok {
 			entries = append(entries, e)
 		}
 	}
-	return Summarize(entries, rules, []inventory.User{{Name: "shop", ACLs: has.ACLs()}, {Name: "job-connect"}, {Name: "etl", Authentication: access.OAuth, Subject: "4f1c"}})
+	return Summarize(entries, rules, []inventory.User{{Name: "shop", ACLs: has.ACLs()}, {Name: "job-connect"}, {Name: "pay", ACLs: other.ACLs()}, {Name: "etl", Authentication: access.OAuth, Subject: "4f1c"}})
 }
 
 func TestSummarize(t *testing.T) {
@@ -119,6 +122,9 @@ func TestSummarize(t *testing.T) {
 		{"shop", "READ", "Topic:LITERAL:a:b", "is unusual"},
 		{"shop", "CREATE_TOKENS", "User:LITERAL:admin", "is unusual"},
 		{"shop", "READ", "Group:LITERAL:a\"], write: [\"b\x1b[2J`", `"a\"], write: [\"b\x1b[2J\x60"`},
+		{"shop", "DESCRIBE", "TransactionalId:LITERAL:pay.tx", "it belongs to user pay"},
+		{"shop", "READ", "Group:LITERAL:pay.eu", "it belongs to user pay"},
+		{"shop", "DELETE", "Group:LITERAL:app", `acls: [{allow: [Delete], groups: ["app"]}]`},
 		{"job-connect", "READ", "Topic:LITERAL:orders", "weir derives"},
 		{"CN=x,OU=y", "READ", "Topic:LITERAL:orders", "not declared"},
 	} {

@@ -10,10 +10,12 @@ import (
 	_ "embed"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"weir/provision/broker"
 	"weir/provision/kafka/access"
 	"weir/provision/remote"
 )
@@ -30,11 +32,24 @@ type Entry struct {
 	// User is the name in the principal.
 	User    string
 	Request access.ACL
+	// api is the name of the request's type, such as Produce.
+	api string
+}
+
+// isProbe reports whether the request only inspects the cluster. With --client-config, ops sends these on its own initiative, and
+// tolerates their denial. No producer or consumer needs them.
+func (e Entry) isProbe() bool {
+	return slices.Contains([]string{"DescribeAcls", "DescribeLogDirs", "DescribeProducers", "DescribeTransactions", "ListPartitionReassignments"}, e.api) ||
+		e.api == "DescribeConfigs" && e.Request.Resource == access.Cluster ||
+		e.api == "Metadata" && slices.Contains([]string{broker.NoTopic, "__transaction_state"}, e.Request.Name) ||
+		e.api == "DeleteTopics" && e.Request.Name == "weir deletion check" // an invalid name, which shows whether deletion is enabled
 }
 
 // Log holds the denials that one machine has logged in the last hour.
 type Log struct {
 	Entries []Entry
+	// Probes counts the denied requests that only inspect the cluster, which Entries omits.
+	Probes int
 	// Unreadable counts the lines that mention a denial in another format. Truncated is true if only the newest lines were read.
 	Unreadable int
 	Truncated  bool
@@ -54,6 +69,8 @@ func Read(ctx context.Context, on remote.Runner, units []string) (Log, error) {
 	for line := range strings.Lines(string(out.Stdout)) {
 		line = strings.TrimSuffix(line, "\n")
 		switch entry, ok := parse(line); {
+		case ok && entry.isProbe():
+			log.Probes++
 		case ok:
 			log.Entries = append(log.Entries, entry)
 		case line == "end":
@@ -69,7 +86,7 @@ func Read(ctx context.Context, on remote.Runner, units []string) (Log, error) {
 
 // entryPattern matches the journal's prefix, and the message of StandardAuthorizer or of ZooKeeper mode's AclAuthorizer.
 var entryPattern = regexp.MustCompile(`^(\d{1,10})\.\d+ \S+ \S+: \[[^\]]+\] INFO Principal = User:(.+?) is Denied [oO]peration = (\w+) from host = (\S+) ` +
-	`on resource = (\w+):LITERAL:(.*) for request = \w+ with resourceRefCount = \d+.* \(` + regexp.QuoteMeta(Logger) + `\)$`)
+	`on resource = (\w+):LITERAL:(.*) for request = (\w+) with resourceRefCount = \d+.* \(` + regexp.QuoteMeta(Logger) + `\)$`)
 
 func parse(line string) (Entry, bool) {
 	m := entryPattern.FindStringSubmatch(line)
@@ -81,7 +98,7 @@ func parse(line string) (Entry, bool) {
 		Operation: known(m[3], access.Operations()...), Host: m[4],
 		Resource: known(m[5], access.Topic, access.Group, access.Cluster, access.TransactionalID, "delegationToken", "user"), Name: m[6],
 	}
-	return Entry{time.Unix(seconds, 0).UTC(), m[2], request}, request.Operation != "" && request.Resource != ""
+	return Entry{time.Unix(seconds, 0).UTC(), m[2], request, m[7]}, request.Operation != "" && request.Resource != ""
 }
 
 // known returns the name that a word such as DESCRIBE_CONFIGS represents, or "".

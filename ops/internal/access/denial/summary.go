@@ -91,6 +91,7 @@ func explain(e Entry, has []access.ACL, users []inventory.User) Denial {
 		allowed, _ := access.Authorize([]access.ACL{a}, r)
 		return allowed
 	}
+	owner := slices.IndexFunc(users, func(u inventory.User) bool { return owns(u, r) })
 	switch {
 	case access.Reserved(r), r.Resource == access.Topic && internaltopic.Reserved(r.Name):
 		d.Reason = "the resource belongs to Kafka or weir"
@@ -102,6 +103,8 @@ func explain(e Entry, has []access.ACL, users []inventory.User) Denial {
 		d.Reason = "weir derives this user's ACLs from its job, backup or connectors"
 	case slices.ContainsFunc(has, allowsElsewhere):
 		d.Reason = "the user has this permission only from other hosts"
+	case owner >= 0 && !owns(users[i], r):
+		d.Reason = "it belongs to user " + users[owner].Name
 	case r.Operation == "All", r.Resource == access.Cluster && !strings.HasPrefix(r.Operation, access.Describe):
 		d.Reason = "only an administrator needs this permission"
 	case !plainName.MatchString(r.Name), len(access.Validate(access.PermissionsOf([]access.ACL{r}), nil, false)) > 0:
@@ -110,6 +113,17 @@ func explain(e Entry, has []access.ACL, users []inventory.User) Denial {
 		d.Grant = grant(r, has)
 	}
 	return d
+}
+
+// owns reports whether a user is declared to use the request's group or transactional id, other than by a wildcard. A second
+// user could take over that group's partitions, or fence that producer.
+func owns(u inventory.User, r access.ACL) bool {
+	r.Operation = map[string]string{access.Group: access.Read, access.TransactionalID: access.Write}[r.Resource]
+	return r.Operation != "" && slices.ContainsFunc(u.ACLs, func(a access.ACL) bool {
+		r.Host = a.Host
+		allowed, _ := access.Authorize([]access.ACL{a}, r)
+		return allowed && a.Name != "*"
+	})
 }
 
 // grant returns the line that allows a request. For an internal topic of one of the user's groups, it declares the application.

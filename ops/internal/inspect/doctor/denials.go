@@ -32,7 +32,7 @@ func (r *Report) DeniedRequests(ctx context.Context, s *connection.Session, mach
 	ctx, cancel := timeout.Limit(ctx, machineTimeout+clusterTimeout)
 	defer cancel()
 	before := len(r.Findings)
-	entries := r.readDenials(ctx, s, machines)
+	entries, probes := r.readDenials(ctx, s, machines)
 	if len(entries) > 0 {
 		bindings, err := acl.List(ctx, s, "")
 		if err != nil {
@@ -41,13 +41,15 @@ func (r *Report) DeniedRequests(ctx context.Context, s *connection.Session, mach
 		}
 		r.addDenials(denial.Summarize(entries, bindings, s.Cluster.Users))
 	}
-	if len(r.Findings) == before {
+	if probes > 0 {
+		r.add("cluster", denialsSubject, OK, "omitted "+phrase.Count(probes, "request")+" that no producer or consumer needs (docs/users.md#denied-requests)", "")
+	} else if len(r.Findings) == before {
 		r.add("cluster", denialsSubject, OK, "the journals of the last hour have none that still applies", "")
 	}
 }
 
 // readDenials reads the journals of the brokers, and of the controllers, which authorize the requests that brokers forward.
-func (r *Report) readDenials(ctx context.Context, s *connection.Session, machines []status.Machine) (entries []denial.Entry) {
+func (r *Report) readDenials(ctx context.Context, s *connection.Session, machines []status.Machine) (entries []denial.Entry, probes int) {
 	journals, errs := parallel.Try(machines, func(m status.Machine) (denial.Log, error) { return denialsOn(ctx, s, m) })
 	for i, log := range journals {
 		name := machines[i].Name
@@ -60,9 +62,9 @@ func (r *Report) readDenials(ctx context.Context, s *connection.Session, machine
 		if log.Unreadable > 0 {
 			r.Skip("cluster", denialsSubject, fmt.Sprintf("cannot parse %s on %s; see `ops logs %[2]s`", phrase.Count(log.Unreadable, "line"), name))
 		}
-		entries = append(entries, log.Entries...)
+		entries, probes = append(entries, log.Entries...), probes+log.Probes
 	}
-	return entries
+	return entries, probes
 }
 
 // denialsOn returns an error along with the denials if the machine's broker does not log new ones.
