@@ -13,11 +13,13 @@ import (
 
 	"weir/ops/internal/app"
 	"weir/ops/internal/connection"
+	"weir/ops/internal/topics/topic"
 	"weir/ops/internal/ui/table"
 	"weir/provision/hint"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/transaction"
 	"weir/provision/phrase"
+	"weir/provision/wire"
 )
 
 func (a commands) transactionCommand() *cobra.Command {
@@ -46,7 +48,13 @@ timestamp of the producer's last record. Transactional ids that you may not desc
 		if err != nil {
 			return nil, nil, err
 		}
-		all, problems := transaction.Cluster{Access: s.Access(), View: view}.List(ctx, *idle)
+		on := transaction.Cluster{Access: s.Access()}
+		topic.FollowLeaders(ctx, view, s.View, func(view cluster.View) error {
+			on.View = view
+			_, failed := on.Offsets(ctx, view.Partitions)
+			return wire.JoinErrors(failed)
+		})
+		all, problems := on.List(ctx, *idle)
 		if *hanging {
 			all = slices.DeleteFunc(all, transaction.Transaction.Tracked)
 		}

@@ -17,6 +17,7 @@ import (
 
 	"weir/jobs/groups"
 	"weir/ops/internal/connection"
+	"weir/ops/internal/topics/topic"
 	"weir/provision/hint"
 	"weir/provision/kafka/cluster"
 	"weir/provision/phrase"
@@ -133,12 +134,32 @@ func Describe(ctx context.Context, s *connection.Session, name string) (Descript
 		return Description{}, withPermission(fmt.Errorf("group %s: %w", name, err), "Describe", name)
 	}
 	one := []groups.Group{g}
-	c.AddLag(ctx, one)
+	view, c = addLag(ctx, s, view, one)
 	d := describe(one[0], view, c)
 	if !g.Exists() {
 		return d, fmt.Errorf("group %s: %w; list the existing groups with `ops group list`", name, ErrNoGroup)
 	}
 	return d, nil
+}
+
+// addLag completes the groups' partitions, and returns the view and the reader that have the current leaders.
+func addLag(ctx context.Context, s *connection.Session, first cluster.View, all []groups.Group) (last cluster.View, c groups.Cluster) {
+	unread := slices.Clone(all)
+	topic.FollowLeaders(ctx, first, s.View, func(view cluster.View) error {
+		for i, g := range unread {
+			all[i].Partitions = slices.Clone(g.Partitions)
+		}
+		last, c = view, s.Groups(ctx, view)
+		c.AddLag(ctx, all)
+		var errs []error
+		for _, g := range all {
+			for _, p := range g.Partitions {
+				errs = append(errs, p.Err)
+			}
+		}
+		return errors.Join(errs...)
+	})
+	return last, c
 }
 
 const (
@@ -223,7 +244,7 @@ func describeAll(ctx context.Context, s *connection.Session) (all []Description,
 	}
 	c := s.Groups(ctx, view)
 	found, failed := c.ReadAll(ctx)
-	c.AddLag(ctx, found)
+	view, c = addLag(ctx, s, view, found)
 	all = []Description{}
 	for _, g := range found {
 		if g.Err != nil {

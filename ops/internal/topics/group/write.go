@@ -22,7 +22,7 @@ func WriteList(w io.Writer, list List, style table.Style) error {
 	t := table.Table{Style: style}
 	t.Head("GROUP", "STATE", "COORDINATOR", "TYPE")
 	for _, g := range list.Groups {
-		t.Row(g.Name, orDash(g.State), strconv.Itoa(int(g.Coordinator)), orDash(g.Type))
+		t.Row(g.Name, cmp.Or(g.State, "-"), strconv.Itoa(int(g.Coordinator)), cmp.Or(g.Type, "-"))
 	}
 	_, err := t.WriteTo(w)
 	return err
@@ -34,8 +34,8 @@ func Write(w io.Writer, d Description, style table.Style) error {
 	if d.group.MembersErr != nil {
 		members = "members unknown"
 	}
-	fmt.Fprintf(w, "%s %s: %s, %s, coordinator broker %d, lag %d\n", strings.TrimSpace(d.Type+" group"), table.Clean(d.Name), table.Clean(d.State),
-		members, d.Coordinator, d.Lag)
+	fmt.Fprintf(w, "%s %s: %s, %s, coordinator broker %d, lag %s\n", strings.TrimSpace(d.Type+" group"), table.Clean(d.Name), table.Clean(d.State),
+		members, d.Coordinator, total(d))
 	if len(d.Members) > 0 {
 		t := table.Table{Style: style}
 		t.Head("MEMBER", "CLIENT", "HOST", "PARTITIONS")
@@ -71,15 +71,15 @@ func WriteLag(w io.Writer, all []Description, style table.Style) error {
 	for _, d := range slices.SortedStableFunc(slices.Values(all), func(a, b Description) int { return cmp.Compare(b.Lag, a.Lag) }) {
 		rows += len(d.Partitions)
 		if len(d.Partitions) > 1 {
-			t.Row(d.Name, fmt.Sprintf("total (%d)", len(d.Partitions)), "-", "-", number(d.Lag), "-")
+			t.Row(d.Name, fmt.Sprintf("total (%d)", len(d.Partitions)), "-", "-", total(d), "-")
 		}
 		for _, p := range slices.SortedStableFunc(slices.Values(d.Partitions), byLag) {
 			name := p.Topic + "-" + strconv.Itoa(int(p.ID))
 			if p.Error != "" {
-				t.BadRow(d.Name, name, number(p.Committed), end(p), "-", p.Error)
+				t.BadRow(d.Name, name, number(p.Committed), number(p.Latest), "-", p.Error)
 				continue
 			}
-			t.Row(d.Name, name, number(p.Committed), number(p.Latest), number(p.Lag), orDash(p.Member)+notes(p))
+			t.Row(d.Name, name, number(p.Committed), number(p.Latest), number(p.Lag), cmp.Or(p.Member, "-")+notes(p))
 		}
 	}
 	if rows == 0 {
@@ -131,12 +131,12 @@ func WriteMoves(w io.Writer, moves []Move, style table.Style) error {
 	return err
 }
 
-// end formats the end offset of a partition that has an error, or returns "-" if it is unknown.
-func end(p Partition) string {
-	if p.Latest <= 0 {
-		return "-"
+// total formats a group's lag, which is a lower bound if some of its partitions could not be read.
+func total(d Description) string {
+	if len(d.Problems) > 0 {
+		return "at least " + number(d.Lag)
 	}
-	return number(p.Latest)
+	return number(d.Lag)
 }
 
 func number(n int64) string {
@@ -144,11 +144,4 @@ func number(n int64) string {
 		return "-"
 	}
 	return strconv.FormatInt(n, 10)
-}
-
-func orDash(s string) string {
-	if s == "" {
-		return "-"
-	}
-	return s
 }

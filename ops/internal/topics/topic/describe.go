@@ -3,6 +3,7 @@ package topic
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -21,6 +22,7 @@ import (
 	"weir/provision/kafka/internaltopic"
 	"weir/provision/kafka/transaction"
 	"weir/provision/phrase"
+	"weir/provision/wire"
 )
 
 // Description describes one topic in detail. Its JSON form is stable: fields are only ever added.
@@ -76,8 +78,17 @@ func Describe(ctx context.Context, s *connection.Session, name string) (Descript
 	}
 	d := Description{Name: name, Internal: internaltopic.Reserved(name), MaxReplicas: cluster.MaxReplicas(partitions)}
 	sizes, sizeErrs, unknown := permittedSizes(ctx, s, view)
-	earliest, _ := Offsets(ctx, s, view, partitions, Earliest)
-	ends, failed := transaction.Cluster{Access: s.Access(), View: view}.Offsets(ctx, partitions)
+	var earliest map[Partition]int64
+	var ends map[Partition]wire.Stable
+	var noStart, failed map[Partition]error
+	FollowLeaders(ctx, view, s.View, func(view cluster.View) error {
+		if now := view.Of(name); len(now) > 0 {
+			partitions = now
+		}
+		earliest, noStart = Offsets(ctx, s, view, partitions, Earliest)
+		ends, failed = transaction.Cluster{Access: s.Access(), View: view}.Offsets(ctx, partitions)
+		return errors.Join(wire.JoinErrors(noStart), wire.JoinErrors(failed))
+	})
 	d.Problems, d.Unknown = problems(s.Cluster, view, sizeErrs), unknown
 	if d.Config, err = Config(ctx, s, view, name); s.IsClient() && connection.IsDenied(err) {
 		d.Unknown = append(d.Unknown, "settings (requires DescribeConfigs on topic "+name+")")

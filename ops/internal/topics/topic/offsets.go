@@ -2,13 +2,16 @@ package topic
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
+	"time"
 
 	"github.com/IBM/sarama"
 
 	"weir/ops/internal/connection"
 	"weir/provision/kafka/cluster"
+	"weir/provision/timeout"
 	"weir/provision/wire"
 )
 
@@ -45,4 +48,25 @@ func Offsets(ctx context.Context, s *connection.Session, view cluster.View, part
 	}
 	maps.DeleteFunc(failed, func(p Partition, _ error) bool { _, found := offsets[p]; return found })
 	return offsets, failed
+}
+
+// The limits of [FollowLeaders]. The brokers normally learn of a new leader within a fraction of a second.
+const (
+	leaderChangeTimeout = 3 * time.Second
+	leaderChangePause   = 200 * time.Millisecond
+)
+
+// FollowLeaders calls read, and repeats it with a new view while it reports that a leader has changed. read keeps its own results
+// and errors.
+func FollowLeaders(ctx context.Context, view cluster.View, refresh func(context.Context) (cluster.View, error), read func(cluster.View) error) {
+	for deadline := time.Now().Add(timeout.Scaled(ctx, leaderChangeTimeout)); ; {
+		err := read(view)
+		changed := errors.Is(err, sarama.ErrNotLeaderForPartition) || errors.Is(err, sarama.ErrOffsetNotAvailable)
+		if !changed || time.Now().After(deadline) || timeout.Pause(ctx, leaderChangePause) != nil {
+			return
+		}
+		if view, err = refresh(ctx); err != nil {
+			return
+		}
+	}
 }
