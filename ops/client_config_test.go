@@ -233,6 +233,9 @@ func (f clientFixture) testCommands(t *testing.T) {
 		{"group describe billing" + shop, exit.Failed, "Describe.* on group billing"},
 		{"group reset shop --topic payroll --to-latest --yes" + shop, exit.Failed, "topic payroll.*Describe"},
 		{"group delete shop --yes" + shop, exit.Failed, "Delete.* on group shop"},
+		{"group delete shop --dry-run" + shop, exit.Failed, "missing permission: Delete on group shop"},
+		{"group delete shop --topic orders --dry-run" + shop, exit.Failed, "missing permission: Delete on group shop"},
+		{"group reset shop --topic payroll --to-latest --save none.csv --dry-run" + operator, exit.Failed, "to save in the selected partitions.*omit --save"},
 		{"transaction list" + shop, exit.OK, "no transactions found"},
 		{"transaction abort billing-1 --yes" + shop, exit.Failed, "billing-1.* Describe on that transactional id"},
 

@@ -125,6 +125,9 @@ func (a commands) deleteGroup(ctx context.Context, s *connection.Session, k *app
 	if err != nil {
 		return err
 	}
+	if err := d.Require(ctx, s, "Delete", slices.Sorted(maps.Keys(selected))...); err != nil {
+		return err
+	}
 	what := fmt.Sprintf("delete group %s and its committed offsets for %s", name, phrase.Count(offsets, "partition"))
 	done, remove := "group "+name, d.Delete
 	if len(selected) > 0 {

@@ -131,6 +131,16 @@ func (a commands) resetGroup(ctx context.Context, s *connection.Session, r group
 	if err != nil {
 		return fmt.Errorf("group %s: %w", r.name, err)
 	}
+	var names []string
+	for _, m := range moves {
+		names = append(names, m.Topic)
+	}
+	if err := d.Require(ctx, s, "Read", names...); err != nil {
+		return err
+	}
+	if err := d.CheckSave(r.selection); err != nil && r.save != "" {
+		return hint.Wrap(err, "to reset them, omit --save")
+	}
 	if err := a.Show(*r.format, moves, func(w io.Writer, style table.Style) error { return group.WriteMoves(w, moves, style) }); err != nil {
 		return err
 	}

@@ -40,7 +40,7 @@ func (o observation) causes(now time.Time) (all []Cause) {
 	advanced := len(o.with(o.advanced))
 	waiting := o.with(o.waits)
 	add(o.last.State == "Empty" && len(waiting) > 0 && advanced == 0, "no-members", "the group has no members, and "+backlog(waiting),
-		"start its consumers; if they exit or leave the group, their logs show why (docs/groups.md#skip-a-record)")
+		"start its consumers; if they exit or leave the group, their logs show why, such as a record that fails (docs/groups.md#skip-a-record)")
 	add(o.duration > 0 && rebalancing(o.first) && rebalancing(o.last) && advanced == 0, "rebalance",
 		fmt.Sprintf("the group is still rebalancing after %s (state %s)", o.seconds(), o.last.State),
 		"check the consumers' logs for restarts, and for a consumer that is too busy to poll, which the group awaits for up to max.poll.interval.ms")
@@ -110,7 +110,7 @@ func (o observation) transactionCauses(now time.Time) (all []Cause) {
 		})
 		name, next := "an open transaction", "find it with `ops transaction list`"
 		if found && t.ProducerID >= 0 {
-			name, next = t.String(), "check its producer; for the details and the ways to end it, run `ops transaction describe "+t.Selector()+"`"
+			name, next = t.String(), "check its producer, and see `ops transaction describe "+t.Selector()+"`; to end the transaction, see docs/groups.md#transactions"
 		}
 		if age := t.Age(now); found && age > 0 {
 			name += ", open for " + age.Round(time.Second).String() + ","

@@ -12,7 +12,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"weir/jobs/groups"
+	"weir/ops/internal/connection"
 	"weir/provision/hint"
+	"weir/provision/kafka/access"
 	"weir/provision/phrase"
 	"weir/provision/wire"
 )
@@ -24,6 +26,30 @@ func (d Description) CheckStopped() error {
 	}
 	return hint.Wrap(fmt.Errorf("group %s is still active (state %s, %s)", d.Name, d.State, phrase.Count(len(d.Members), "member")),
 		"stop its consumers first; to list them, run `ops group describe %s`", argument(d.Name))
+}
+
+// Require returns an error unless a client may perform an operation on the group and read the topics, so that a change fails
+// before its prompt, and in a dry run. Kafka reports the operations for groups of all types, and for missing ones (KIP-430).
+func (d Description) Require(ctx context.Context, s *connection.Session, operation string, topics ...string) error {
+	if !s.IsClient() {
+		return nil
+	}
+	request := &kmsg.DescribeGroupsRequest{Groups: []string{d.Name}, IncludeAuthorizedOperations: true}
+	response, err := groups.Call[*kmsg.DescribeGroupsResponse](ctx, d.cluster, d.Coordinator, request, 5)
+	if err != nil {
+		return err
+	}
+	for _, g := range response.Groups {
+		if g.AuthorizedOperations > 0 && g.AuthorizedOperations&(1<<access.OperationCode(operation)) == 0 {
+			return connection.MissingPermission("group "+d.Name, operation)
+		}
+	}
+	for _, topic := range slices.Compact(topics) {
+		if err := s.RequireOnTopic(ctx, topic, access.Read); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // CheckUnchanged returns an error if the moves start from other offsets than the group has, so that their counts are wrong.

@@ -119,17 +119,22 @@ func addOffset(offsets map[wire.Partition]int64, cells []string, group string) e
 	return nil
 }
 
+// CheckSave returns an error unless the selected partitions exist, and one of them has a committed offset.
+func (d Description) CheckSave(s Selection) error {
+	if err := d.check(s); err != nil || len(d.committed(s)) > 0 {
+		return err
+	}
+	return fmt.Errorf("group %s has no committed offsets to save in the selected partitions", d.Name)
+}
+
 // Save writes the committed offsets of the selected partitions to a new file for [ReadOffsets], and returns their number.
 func (d Description) Save(path string, s Selection) (saved int, err error) {
-	if err := d.check(s); err != nil {
+	if err := d.CheckSave(s); err != nil {
 		return 0, err
 	}
 	var text []byte
 	for _, p := range d.committed(s) {
 		text, saved = fmt.Appendf(text, "%s,%d,%d\n", p.Topic, p.ID, p.Committed), saved+1 // topic names need no quotes
-	}
-	if saved == 0 {
-		return 0, fmt.Errorf("group %s has no committed offsets to save", d.Name)
 	}
 	return saved, newfile.Write(path, text, 0o644)
 }
