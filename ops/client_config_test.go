@@ -58,6 +58,14 @@ func TestClientConfig_WithJVM(t *testing.T) {
 	f.addUser(t, "tuner", access.ACL{Resource: access.Topic, Name: "team.a", Operation: "AlterConfigs"}, access.ACL{Resource: access.Topic, Name: "team.", Prefix: true, Operation: access.Describe})
 	t.Run("formats", f.testFormats)
 	t.Run("commands", f.testCommands)
+	t.Run("variable", func(t *testing.T) {
+		t.Setenv("WEIR_CLIENT_CONFIG", "shop")
+		for line, want := range map[string]string{"topic elect": "requires the stack", "console consumer orders --jvm": "--jvm requires the stack", "topic list": "orders"} {
+			if _, all, _ := runOps(t, "", line); !strings.Contains(all, want) {
+				t.Errorf("ops %s: want %q", line, want)
+			}
+		}
+	})
 	t.Run("denials", f.testDenials)
 }
 
@@ -219,6 +227,7 @@ func (f clientFixture) testCommands(t *testing.T) {
 		{"topic describe orders -o json" + shop, exit.OK, `"declared": null.*"bytes": -1`},
 		{"topic describe payroll" + shop, exit.Failed, "missing permission: Describe on topic payroll"},
 		{"console consumer orders --from-beginning --to-end" + shop, exit.OK, "^a\nb\n$"},
+		{"console consumer orders --partition 0 --offset 9999 --count 1" + shop, exit.Failed, "out of range.*no partition can be read"},
 		{"console consumer payroll" + shop, exit.Failed, "missing permission: Read on topic payroll"},
 		{"console producer orders" + shop, exit.Failed, "missing permission: Write on topic orders"},
 		{"topic alter orders --partitions 2 --config retention.ms=1 --yes" + shop, exit.Failed, "missing permission: AlterConfigs and Alter on topic orders"},

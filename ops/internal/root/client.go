@@ -39,6 +39,10 @@ func selectClient(a *app.App, c *cobra.Command) error {
 	words, variable := strings.Fields(c.CommandPath())[1:], os.Getenv(clientVariable)
 	stackFlags := slices.DeleteFunc([]string{"stack", "cluster", "inventory", "via", "jvm", "machine"}, func(name string) bool { return !c.Flags().Changed(name) })
 	_, noProject := drive.Find(app.ProjectDir())
+	selectsStack := slices.ContainsFunc([]string{"stack", "cluster", "inventory"}, c.Flags().Changed)
+	if noProject != nil && !selectsStack && len(words) > 0 && worksAsClient(words[:1]) { // so that the errors below apply
+		a.Client.Config = cmp.Or(a.Client.Config, variable)
+	}
 	switch {
 	case a.IsClient() && !worksAsClient(words):
 		return hint.Wrap(fmt.Errorf("%s requires the stack, and does not support --client-config or --bootstrap-server", c.CommandPath()),

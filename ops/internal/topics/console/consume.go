@@ -215,7 +215,12 @@ func (r *reader) done(now time.Time) (bool, error) {
 		return true, r.incomplete(fmt.Sprintf("no records received for %s", r.Timeout))
 	}
 	if !r.ToEnd {
-		return false, nil
+		for _, one := range r.partitions {
+			if !one.stopped {
+				return false, nil
+			}
+		}
+		return true, r.incomplete("no partition can be read")
 	}
 	ended := true
 	for _, one := range r.partitions {
