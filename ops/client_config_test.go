@@ -266,7 +266,7 @@ func (f clientFixture) testCommands(t *testing.T) {
 	}
 }
 
-// testDenials checks that ops doctor would list only what the commands of testCommands were asked to do.
+// testDenials checks that ops doctor would list only the resources that testCommands names.
 func (f clientFixture) testDenials(t *testing.T) {
 	text, err := os.ReadFile(f.Log)
 	check(t, err)

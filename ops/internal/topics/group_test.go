@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"net/netip"
 	"os"
@@ -82,6 +83,13 @@ func (b realBroker) testPartitionsWithoutCommit(t *testing.T) {
 	b.expect(t, "group reset g --topic grow --to-latest -y", "reset 1 offset of group g, which skips 10 records and reprocesses 0")
 	_, err := b.admin.UpdatePartitions(t.Context(), 3, "grow")
 	noError(t, err)
+	eventually(t, func(ctx context.Context) error { // the broker learns of the partitions after the controller has responded
+		ends, err := b.admin.ListEndOffsets(ctx, "grow")
+		if end, found := ends.Lookup("grow", 2); err != nil || !found || end.Err != nil {
+			return errors.Join(errors.New("partition grow-2 has no leader yet"), err)
+		}
+		return nil
+	})
 	produce(t, b.newClient(t), "grow", 2, 1000)
 	b.expect(t, "group describe g --observe 0", "lag 1000", "grow-2     -          1000  1000", "cause: the group has no members, and 1000 records are waiting in grow-2")
 	b.expect(t, "group reset g --to-latest --dry-run", "would reset 3 offsets of group g, which skips 1000 records")
