@@ -48,8 +48,8 @@ type recreatedCluster struct {
 	filled *[]string
 }
 
-// WEIR_SOAK_KAFKA selects another version.
-func TestRecreatedTopics_Soak(t *testing.T) {
+// startRecreatedCluster installs the version in WEIR_SOAK_KAFKA, or 4.4.0.
+func startRecreatedCluster(t *testing.T) recreatedCluster {
 	config := strings.NewReplacer("NET", recreatedNet, "VERSION", cmp.Or(os.Getenv("WEIR_SOAK_KAFKA"), "4.4.0")).Replace(recreatedConfig)
 	c := recreatedCluster{reassignCluster{project: newTestProject(t), stack: stackName + "-recreated", config: config}, new([]string)}
 	for i := range 3 {
@@ -63,6 +63,11 @@ func TestRecreatedTopics_Soak(t *testing.T) {
 	sweep()
 	t.Cleanup(sweep)
 	c.apply(t, c.config)
+	return c
+}
+
+func TestRecreatedTopics_Soak(t *testing.T) {
+	c := startRecreatedCluster(t)
 	c.snapshot(t)
 
 	t.Run("restart_without_weir", func(t *testing.T) {
