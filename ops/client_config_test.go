@@ -18,6 +18,7 @@ import (
 	"weir/ops/internal/root"
 	"weir/ops/internal/stacks/client"
 	"weir/ops/internal/topics/topic"
+	"weir/provision/broker"
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
 	"weir/provision/kafka/kafkatest"
@@ -56,6 +57,9 @@ func TestClientConfig_WithJVM(t *testing.T) {
 	f.addUser(t, "shop", access.ACL{Resource: access.Topic, Name: "orders", Operation: access.Read}, access.ACL{Resource: access.Group, Name: "shop", Operation: access.Read})
 	f.addUser(t, "owner", access.ACL{Resource: access.Topic, Name: "team.", Prefix: true, Operation: "All"})
 	f.addUser(t, "tuner", access.ACL{Resource: access.Topic, Name: "team.a", Operation: "AlterConfigs"}, access.ACL{Resource: access.Topic, Name: "team.", Prefix: true, Operation: access.Describe})
+	t.Run("password without SASLprep", func(t *testing.T) { // through sarama, as for jobs and ops doctor
+		check(t, f.Admin.Access().LogIn(t.Context(), f.Passwords, broker.Login{User: "shop", Password: clientPassword, Mechanism: access.SCRAM512, Authority: f.CA}))
+	})
 	t.Run("formats", f.testFormats)
 	t.Run("commands", f.testCommands)
 	t.Run("variable", func(t *testing.T) {

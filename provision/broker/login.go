@@ -51,7 +51,7 @@ func (l Login) Apply(c *sarama.Config) error {
 	if !roots.AppendCertsFromPEM([]byte(l.Authority)) {
 		return errors.New("the cluster's CA certificate is missing or invalid")
 	}
-	if _, known := hashes[l.Mechanism]; !known {
+	if !wire.IsSCRAM(l.Mechanism) {
 		return fmt.Errorf("unsupported SCRAM mechanism %q", l.Mechanism)
 	}
 	c.Net.TLS.Enable, c.Net.TLS.Config = true, &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/IBM/sarama"
 	"github.com/twmb/franz-go/pkg/kmsg"
-	"github.com/xdg-go/scram"
 
 	"weir/provision/wire"
 )
@@ -30,16 +29,14 @@ func Authenticate(conn io.ReadWriter, client string, l Login) error {
 	step := func(string) (string, error) { return "\x00" + l.User + "\x00" + l.Password, nil }
 	steps := 1
 	if l.Mechanism != sarama.SASLTypePlaintext {
-		hash, known := hashes[l.Mechanism]
-		if !known {
+		if !wire.IsSCRAM(l.Mechanism) {
 			return fmt.Errorf("SASL mechanism %s is not supported by weir", l.Mechanism)
 		}
-		c, err := hash.NewClientUnprepped(l.User, l.Password, "") // Kafka does not normalize passwords (ScramFormatter.normalize)
-		if err != nil {
+		scram := wire.NewSCRAM(l.Mechanism)
+		if err := scram.Begin(l.User, l.Password, ""); err != nil {
 			return err
 		}
-		conv := c.NewConversation()
-		step, steps = conv.Step, 2
+		step, steps = scram.Step, 2
 	}
 	challenge := ""
 	for range steps {
@@ -67,6 +64,3 @@ func Authenticate(conn io.ReadWriter, client string, l Login) error {
 	}
 	return err
 }
-
-// hashes maps each SCRAM mechanism to its hash function.
-var hashes = map[string]scram.HashGeneratorFcn{sarama.SASLTypeSCRAMSHA256: scram.SHA256, sarama.SASLTypeSCRAMSHA512: scram.SHA512}

@@ -23,11 +23,20 @@ func UseSASL(c *sarama.Config, mechanism, user, password string) {
 	s := &c.Net.SASL
 	s.Enable, s.Handshake, s.Version = true, true, sarama.SASLHandshakeV1
 	s.User, s.Password, s.Mechanism = user, password, sarama.SASLMechanism(mechanism)
-	hash := scram.SHA512
+	s.SCRAMClientGeneratorFunc = func() sarama.SCRAMClient { return NewSCRAM(mechanism) }
+}
+
+// IsSCRAM reports whether [NewSCRAM] supports a SASL mechanism.
+func IsSCRAM(mechanism string) bool {
+	return mechanism == sarama.SASLTypeSCRAMSHA256 || mechanism == sarama.SASLTypeSCRAMSHA512
+}
+
+// NewSCRAM returns a client for one authentication with SCRAM-SHA-256, or otherwise with SCRAM-SHA-512.
+func NewSCRAM(mechanism string) sarama.SCRAMClient {
 	if mechanism == sarama.SASLTypeSCRAMSHA256 {
-		hash = scram.SHA256
+		return &conversation{hash: scram.SHA256}
 	}
-	s.SCRAMClientGeneratorFunc = func() sarama.SCRAMClient { return &conversation{hash: hash} }
+	return &conversation{hash: scram.SHA512}
 }
 
 // conversation adapts a SCRAM client to sarama.SCRAMClient.
@@ -36,9 +45,9 @@ type conversation struct {
 	*scram.ClientConversation
 }
 
-// Begin implements sarama.SCRAMClient.
+// Begin implements sarama.SCRAMClient. It skips SASLprep, as Kafka does (ScramFormatter.normalize).
 func (c *conversation) Begin(user, password, authorization string) error {
-	client, err := c.hash.NewClient(user, password, authorization)
+	client, err := c.hash.NewClientUnprepped(user, password, authorization)
 	if err == nil {
 		c.ClientConversation = client.NewConversation()
 	}
