@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -186,4 +187,16 @@ func Plain(text string) string {
 		text += "..."
 	}
 	return text
+}
+
+// QuoteText quotes a name that a client has chosen for a message, so that no part of it is taken for a command; see package hint.
+func QuoteText(text string) string { return strings.ReplaceAll(strconv.Quote(text), "`", `\x60`) }
+
+// Argument quotes a name that a client has chosen for a suggested command. It returns placeholder if the name would not survive
+// in a hint, or would be taken for a flag.
+func Argument(name, placeholder string) string {
+	if name != strings.Join(strings.Fields(Plain(name)), " ") || strings.Contains(name, "`") || strings.HasPrefix(name, "-") {
+		return placeholder
+	}
+	return Quote(name)
 }

@@ -98,7 +98,7 @@ func (t Transaction) Timeout() time.Duration { return time.Duration(t.TimeoutMs)
 func (t Transaction) String() string {
 	switch {
 	case t.ID != "":
-		return fmt.Sprintf("transaction %q", t.ID)
+		return "transaction " + remote.QuoteText(t.ID)
 	case t.ProducerID >= 0:
 		return fmt.Sprintf("the transaction of producer %d", t.ProducerID)
 	}
@@ -119,7 +119,7 @@ func (t Transaction) Blocked() string {
 // Selector returns the arguments that select the transaction in ops transaction describe and abort.
 func (t Transaction) Selector() string {
 	if t.Tracked() {
-		return remote.Quote(remote.Plain(t.ID))
+		return remote.Argument(t.ID, "TRANSACTIONAL_ID")
 	}
 	p := t.Partitions[0]
 	return fmt.Sprintf("--topic %s --partition %d --start-offset %d", remote.Quote(remote.Plain(p.Topic)), p.ID, p.FirstOffset)

@@ -130,11 +130,9 @@ func GroupResets(ctx context.Context, s *connection.Session, name string, delete
 
 func (c consumers) resets(deleted bool) (warnings []string) {
 	for _, g := range c.groups {
-		shown, argument := g.Name, "GROUP"
-		if shown != table.Clean(shown) || strings.Contains(shown, "`") || strings.HasPrefix(shown, "-") { // it would not survive in a hint
-			shown = strings.ReplaceAll(strconv.Quote(shown), "`", `\x60`)
-		} else {
-			argument = remote.Quote(shown)
+		shown, argument := g.Name, remote.Argument(g.Name, "GROUP")
+		if argument == "GROUP" {
+			shown = remote.QuoteText(shown)
 		}
 		// A shift moves only the offsets that are out of range, whereas --to-earliest rewinds every partition. With --topic, it
 		// needs a committed offset on each partition.

@@ -4,14 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/IBM/sarama"
 
 	"weir/jobs/groups"
-	"weir/ops/internal/ui/table"
 	"weir/provision/kafka/transaction"
 	"weir/provision/phrase"
 	"weir/provision/remote"
@@ -87,7 +84,7 @@ func (o observation) stuckCause(p groups.Partition, advanced int) Cause {
 		message += "; whether only transaction markers remain is unknown: " + err.Error()
 	}
 	return Cause{"stuck-partition", message, []string{
-		fmt.Sprintf("check the log of consumer %s on %s for the failing offset, which can be later than %d", quote(p.Member.Client), quote(p.Member.Host), next),
+		fmt.Sprintf("check the log of consumer %s on %s for the failing offset, which can be later than %d", remote.QuoteText(p.Member.Client), remote.QuoteText(p.Member.Host), next),
 		o.observeLonger(),
 		fmt.Sprintf("to see the next record, run `ops console consumer %s --partition %d --offset %d --count 1`", remote.Quote(p.Topic), p.ID, next),
 		fmt.Sprintf("to skip that record for good, stop the consumers and run `ops group reset %s --topic %s --to-offset %d`",
@@ -153,13 +150,5 @@ func names(partitions []groups.Partition) string {
 	return phrase.List(all)
 }
 
-// quote quotes text that a client has chosen, so that no part of it is taken for a command.
-func quote(text string) string { return strings.ReplaceAll(strconv.Quote(text), "`", `\x60`) }
-
-// argument returns a group name for a suggested command, or a placeholder if it would not survive in a hint.
-func argument(name string) string {
-	if name != table.Clean(name) || strings.Contains(name, "`") || strings.HasPrefix(name, "-") {
-		return "GROUP"
-	}
-	return remote.Quote(name)
-}
+// argument returns a group name for a suggested command.
+func argument(name string) string { return remote.Argument(name, "GROUP") }

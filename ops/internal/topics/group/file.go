@@ -66,7 +66,7 @@ func ReadOffsets(file io.Reader, group string) (_ map[wire.Partition]int64, warn
 			return nil, "", fmt.Errorf("line %d: %w", line, err)
 		}
 		if columns == 4 && cells[0] != group {
-			others = append(others, quote(remote.Plain(cells[0])))
+			others = append(others, remote.QuoteText(remote.Plain(cells[0])))
 		}
 	}
 	if len(others) > 0 {

@@ -12,6 +12,7 @@ import (
 	"weir/ops/internal/connection"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/transaction"
+	"weir/provision/remote"
 	"weir/provision/timeout"
 	"weir/provision/wire"
 )
@@ -61,7 +62,7 @@ func Explain(ctx context.Context, s *connection.Session, name string, limit time
 	}
 	for topic := range o.last.Subscribed {
 		if d.cluster.PartitionsOf(topic) == nil {
-			o.missing = append(o.missing, quote(topic))
+			o.missing = append(o.missing, remote.QuoteText(topic))
 		}
 	}
 	slices.Sort(o.missing)
