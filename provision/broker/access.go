@@ -16,6 +16,7 @@ import (
 
 	"github.com/IBM/sarama"
 
+	"weir/provision/hint"
 	"weir/provision/parallel"
 	"weir/provision/remote"
 	"weir/provision/timeout"
@@ -165,3 +166,9 @@ var friendlyErrors = strings.NewReplacer(
 // Humanize rewrites the library messages for TLS, authentication and authorization failures in message, so that
 // users can see why a broker rejected them.
 func Humanize(message string) string { return friendlyErrors.Replace(message) }
+
+// MissingPermission returns the error for denied operations on a resource, such as "topic orders". Kafka's own error names neither.
+func MissingPermission(resource string, operations ...string) error {
+	return hint.Wrap(fmt.Errorf("missing permission: %s on %s", strings.Join(operations, " and "), resource),
+		"ask the cluster's operator to grant it (docs/applications.md#permissions)")
+}

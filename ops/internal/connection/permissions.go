@@ -3,13 +3,11 @@ package connection
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/hint"
+	"weir/provision/broker"
 	"weir/provision/kafka/access"
 )
 
@@ -20,13 +18,7 @@ func IsDenied(err error) bool {
 	}, func(code sarama.KError) bool { return errors.Is(err, code) })
 }
 
-// MissingPermission returns the error for denied operations on a resource, such as "topic orders". Kafka's own error names neither.
-func MissingPermission(resource string, operations ...string) error {
-	return hint.Wrap(fmt.Errorf("missing permission: %s on %s", strings.Join(operations, " and "), resource),
-		"ask the cluster's operator to grant it (docs/applications.md#permissions)")
-}
-
-// RequireOnTopic returns [MissingPermission] unless a client may describe a topic and perform the operations on it, so that a
+// RequireOnTopic returns [broker.MissingPermission] unless a client may describe a topic and perform the operations on it, so that a
 // command fails before its prompt or its first step. The topic need not exist. In any other session, it sends no request.
 func (s *Session) RequireOnTopic(ctx context.Context, topic string, operations ...string) error {
 	if !s.IsClient() {
@@ -52,7 +44,7 @@ func (s *Session) RequireOnTopic(ctx context.Context, topic string, operations .
 		missing = append(missing, access.Describe)
 	}
 	if len(missing) > 0 {
-		return MissingPermission("topic "+topic, missing...)
+		return broker.MissingPermission("topic "+topic, missing...)
 	}
 	return nil
 }

@@ -46,7 +46,7 @@ func (a commands) inheritedMinISR(ctx context.Context, s *connection.Session, v 
 	}
 	for _, result := range resp.Topics { // the real request reports any other error, which the topic's settings may avoid
 		if connection.IsDenied(broker.ResponseError(result.ErrorCode, nil)) {
-			return 0, connection.MissingPermission("topic "+t.Name, "Create")
+			return 0, broker.MissingPermission("topic "+t.Name, "Create")
 		}
 		for _, c := range result.Configs {
 			if c.Name == kafka.MinISRKey && c.Value != nil {

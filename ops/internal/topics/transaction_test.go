@@ -344,8 +344,8 @@ func (b realBroker) testTransactionPermissions(t *testing.T) {
 		{allow().Topics("guarded"), [2]string{"Unknown listing the producers requires Read on topic guarded", "Unknown listing"}, [2]string{"cannot determine", "cannot determine"}},
 		{allow().Topics("guarded").Operations(kadm.OpRead), [2]string{hidden, hidden}, [2]string{"cannot determine", "cannot determine"}},
 		{allow().Clusters(), [2]string{hidden, hidden}, [2]string{"cannot determine", "cannot determine"}},
-		{allow().TransactionalIDs("*"), [2]string{"Ongoing", "Unknown finding all coordinators requires Describe on topic __transaction_state"}, [2]string{"requires Write on that", "cannot determine"}},
-		{allow().Topics("__transaction_state"), [2]string{"Ongoing", "Hanging"}, [2]string{"requires Write on that", "requires Alter or ClusterAction"}},
+		{allow().TransactionalIDs("*"), [2]string{"Ongoing", "Unknown finding all coordinators requires Describe on topic __transaction_state"}, [2]string{"missing permission: Write on that", "cannot determine"}},
+		{allow().Topics("__transaction_state"), [2]string{"Ongoing", "Hanging"}, [2]string{"missing permission: Write on that", "missing permission: Alter or ClusterAction"}},
 		{kadm.NewACLs().Deny("User:CN=team,OU=users").DenyHosts("*").ResourcePatternType(kadm.ACLPatternPrefixed).Operations(kadm.OpDescribe).TransactionalIDs("secret-"),
 			[2]string{hidden, hidden}, [2]string{"cannot determine", "cannot determine"}},
 	} {

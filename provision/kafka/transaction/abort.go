@@ -110,8 +110,9 @@ func (c Cluster) writeMarker(ctx context.Context, t Transaction) error {
 		}
 	}
 	if errors.Is(err, sarama.ErrClusterAuthorizationFailed) {
-		return errors.New("writing an abort marker requires Alter or ClusterAction on the cluster")
-	} else if err != nil {
+		err = broker.MissingPermission("the cluster", "Alter or ClusterAction")
+	}
+	if err != nil {
 		return fmt.Errorf("write an abort marker to %s: %w", p, err)
 	}
 	return nil
@@ -153,7 +154,7 @@ func (c Cluster) initProducer(ctx context.Context, t Transaction) error {
 	case err == nil || errors.Is(err, sarama.ErrConcurrentTransactions):
 		return nil
 	case errors.Is(err, sarama.ErrTransactionalIDAuthorizationFailed):
-		return fmt.Errorf("fencing the producer of %s requires Write on that transactional id", t)
+		err = broker.MissingPermission("that transactional id", "Write")
 	}
 	return fmt.Errorf("fence the producer of %s: %w", t, err)
 }

@@ -60,6 +60,9 @@ func (c Cluster) coordinated(ctx context.Context, filter sarama.ListTransactions
 
 // leaderEpochs returns the leader epochs of the partitions of stateTopic that a broker leads according to its own metadata.
 func (c Cluster) leaderEpochs(b *sarama.Broker, id int32) (map[int32]int32, error) {
+	if len(c.View.Of(stateTopic)) == 0 { // the brokers would log a denial
+		return nil, nil
+	}
 	response, err := b.GetMetadata(sarama.NewMetadataRequest(c.Access.Version, []string{stateTopic}))
 	if err != nil {
 		return nil, err

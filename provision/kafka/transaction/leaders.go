@@ -1,7 +1,6 @@
 package transaction
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,46 +14,17 @@ import (
 	"weir/provision/wire"
 )
 
-// queryLeaders calls query once for each leader, and returns a result or an error for each partition.
-func queryLeaders[T any](ctx context.Context, c Cluster, partitions []cluster.Partition,
-	query func(*sarama.Broker, []wire.Partition) (map[wire.Partition]T, map[wire.Partition]error, error),
-) (map[wire.Partition]T, map[wire.Partition]error) {
-	leaders, led := map[int32]string{}, map[int32][]wire.Partition{}
-	for _, p := range partitions {
-		if address, known := c.View.Brokers[p.Leader]; known {
-			leaders[p.Leader], led[p.Leader] = address, append(led[p.Leader], p.Key())
-		}
-	}
-	type response struct {
-		found  map[wire.Partition]T
-		failed map[wire.Partition]error
-	}
-	responses, errs := broker.QueryAll(ctx, c.config(ctx), leaders, func(id int32, b *sarama.Broker) (r response, err error) {
-		r.found, r.failed, err = query(b, led[id])
-		return r, err
-	})
-	found, failed := map[wire.Partition]T{}, map[wire.Partition]error{}
-	for _, p := range partitions {
-		if result, ok := responses[p.Leader].found[p.Key()]; ok {
-			found[p.Key()] = result
-		} else {
-			failed[p.Key()] = cmp.Or(responses[p.Leader].failed[p.Key()], errs[p.Leader], error(sarama.ErrLeaderNotAvailable))
-		}
-	}
-	return found, failed
-}
-
 // Offsets returns the last stable offset and the high watermark of each partition, or an error. It requires Describe on the
 // topics.
 func (c Cluster) Offsets(ctx context.Context, partitions []cluster.Partition) (map[wire.Partition]wire.Stable, map[wire.Partition]error) {
-	return queryLeaders(ctx, c, partitions, func(b *sarama.Broker, led []wire.Partition) (map[wire.Partition]wire.Stable, map[wire.Partition]error, error) {
+	return cluster.QueryLeaders(ctx, c.config(ctx), c.View, partitions, func(b *sarama.Broker, led []wire.Partition) (map[wire.Partition]wire.Stable, map[wire.Partition]error, error) {
 		return wire.StableOffsets(b, c.Access.Version, led)
 	})
 }
 
 // producers returns the producers that have an open transaction in each partition.
 func (c Cluster) producers(ctx context.Context, partitions []cluster.Partition) (map[wire.Partition][]sarama.ProducerState, map[wire.Partition]error) {
-	return queryLeaders(ctx, c, partitions, describeProducers)
+	return cluster.QueryLeaders(ctx, c.config(ctx), c.View, partitions, describeProducers)
 }
 
 func describeProducers(leader *sarama.Broker, partitions []wire.Partition) (map[wire.Partition][]sarama.ProducerState, map[wire.Partition]error, error) {

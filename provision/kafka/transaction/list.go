@@ -55,7 +55,7 @@ func (c Cluster) Describe(ctx context.Context, id string) (Transaction, error) {
 			case wire.ErrTransactionalIDNotFound:
 				return Transaction{}, fmt.Errorf("transactional id %q does not exist", id)
 			case sarama.ErrTransactionalIDAuthorizationFailed:
-				return Transaction{}, fmt.Errorf("describing transaction %q requires Describe on that transactional id", id)
+				return Transaction{}, fmt.Errorf("describe transaction %q: %w", id, broker.MissingPermission("that transactional id", "Describe"))
 			case sarama.ErrNotCoordinatorForConsumer:
 			default:
 				err = s.ErrorCode

@@ -8,6 +8,7 @@ import (
 	"github.com/IBM/sarama"
 
 	"weir/ops/internal/connection"
+	"weir/provision/broker"
 	"weir/provision/hint"
 	"weir/provision/inventory"
 )
@@ -33,7 +34,7 @@ func (w *writer) refused(failed *sarama.ProducerError) error {
 // tooLarge returns the error for an oversized record, with a hint on raising the topic's limit.
 func (w *writer) tooLarge(line, size int) error {
 	if w.limitDenied {
-		return fmt.Errorf("line %d: the record is %d bytes, and the topic's limit is unknown: %w", line, size, connection.MissingPermission("topic "+w.Topic, "DescribeConfigs"))
+		return fmt.Errorf("line %d: the record is %d bytes, and the topic's limit is unknown: %w", line, size, broker.MissingPermission("topic "+w.Topic, "DescribeConfigs"))
 	}
 	const step = 1 << 20
 	need := (size/step + 1) * step

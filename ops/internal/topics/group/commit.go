@@ -13,6 +13,7 @@ import (
 
 	"weir/jobs/groups"
 	"weir/ops/internal/connection"
+	"weir/provision/broker"
 	"weir/provision/hint"
 	"weir/provision/kafka/access"
 	"weir/provision/phrase"
@@ -41,7 +42,7 @@ func (d Description) Require(ctx context.Context, s *connection.Session, operati
 	}
 	for _, g := range response.Groups {
 		if g.AuthorizedOperations > 0 && g.AuthorizedOperations&(1<<access.OperationCode(operation)) == 0 {
-			return connection.MissingPermission("group "+d.Name, operation)
+			return broker.MissingPermission("group "+d.Name, operation)
 		}
 	}
 	for _, topic := range slices.Compact(topics) {

@@ -18,6 +18,7 @@ import (
 	"weir/jobs/groups"
 	"weir/ops/internal/connection"
 	"weir/ops/internal/topics/topic"
+	"weir/provision/broker"
 	"weir/provision/hint"
 	"weir/provision/kafka/cluster"
 	"weir/provision/phrase"
@@ -203,9 +204,9 @@ func findCoordinator(b *sarama.Broker, group string) (int32, error) {
 func withPermission(err error, operation, name string) error {
 	switch {
 	case errors.Is(err, sarama.ErrGroupAuthorizationFailed):
-		return fmt.Errorf("%w; %w", err, connection.MissingPermission("group "+name, operation))
+		return fmt.Errorf("%w; %w", err, broker.MissingPermission("group "+name, operation))
 	case errors.Is(err, sarama.ErrTopicAuthorizationFailed):
-		return fmt.Errorf("%w; %w", err, connection.MissingPermission("the selected topics", "Read"))
+		return fmt.Errorf("%w; %w", err, broker.MissingPermission("the selected topics", "Read"))
 	}
 	return err
 }

@@ -3,8 +3,6 @@ package topic
 import (
 	"context"
 	"errors"
-	"fmt"
-	"maps"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -15,39 +13,16 @@ import (
 	"weir/provision/wire"
 )
 
-// Special timestamps that Offsets accepts in addition to Unix milliseconds.
-const (
-	Latest   = sarama.OffsetNewest
-	Earliest = sarama.OffsetOldest
-)
+// Earliest is the timestamp for which [Offsets] returns the log start offsets.
+const Earliest = sarama.OffsetOldest
 
 // Offsets queries the partitions' leaders concurrently for the first offset at or after the timestamp when. The
 // offset is -1 if there is no such record. The second map holds the errors by partition.
 func Offsets(ctx context.Context, s *connection.Session, view cluster.View, partitions []cluster.Partition, when int64) (map[Partition]int64, map[Partition]error) {
-	offsets, failed := map[Partition]int64{}, map[Partition]error{}
-	leaders, byLeader := map[int32]string{}, map[int32][]Partition{}
-	for _, p := range partitions {
-		if address, known := view.Brokers[p.Leader]; known {
-			leaders[p.Leader], byLeader[p.Leader] = address, append(byLeader[p.Leader], p.Key())
-			failed[p.Key()] = fmt.Errorf("the leader (broker %d) did not respond", p.Leader) // until it does
-		} else {
-			failed[p.Key()] = sarama.ErrLeaderNotAvailable
-		}
-	}
-	type response struct {
-		found  map[Partition]int64
-		failed map[Partition]error
-	}
-	responses, _ := connection.QueryAll(ctx, s, leaders, func(id int32, b *sarama.Broker) (r response, err error) {
-		r.found, r.failed, err = wire.Offsets(b, sarama.NewOffsetRequest(s.Config().Version), byLeader[id], when)
-		return r, err
+	config := s.Access().Config(ctx)
+	return cluster.QueryLeaders(ctx, config, view, partitions, func(b *sarama.Broker, led []Partition) (map[Partition]int64, map[Partition]error, error) {
+		return wire.Offsets(b, sarama.NewOffsetRequest(config.Version), led, when)
 	})
-	for _, r := range responses {
-		maps.Copy(offsets, r.found)
-		maps.Copy(failed, r.failed)
-	}
-	maps.DeleteFunc(failed, func(p Partition, _ error) bool { _, found := offsets[p]; return found })
-	return offsets, failed
 }
 
 // The limits of [FollowLeaders]. The brokers normally learn of a new leader within a fraction of a second.
