@@ -220,7 +220,8 @@ func (f clientFixture) testCommands(t *testing.T) {
 		want string // a regular expression, in which a dot matches line breaks too
 	}{
 		{"topic list --client-config wrong.conf --bootstrap-server " + f.Passwords, exit.Failed, "authenticate as shop: invalid username or password"},
-		{"topic list --client-config untrusted.conf --bootstrap-server " + f.Certificates, exit.Failed, "signed by an untrusted CA"},
+		{"topic list --client-config untrusted.conf --bootstrap-server " + f.Certificates, exit.Failed, "signed by an untrusted CA.*ssl.ca.location"},
+		{"topic list --client-config no-key.conf --bootstrap-server " + f.Passwords, exit.Failed, "set security.protocol to SASL_SSL"},
 		{"topic list --client-config no-key.conf --bootstrap-server " + f.Certificates, exit.Failed, "cannot connect to .*hint: no client certificate is configured"},
 		{"topic list --bootstrap-server " + f.Passwords, exit.Failed, "security.protocol"},
 		{"console producer orders" + operator, exit.OK, "2 records acknowledged"},

@@ -136,6 +136,9 @@ func (s settings) addSASL(java map[string]string) error {
 		return err
 	}
 	mechanism := strings.ToUpper(s[key])
+	if shown(mechanism) != mechanism {
+		return fmt.Errorf("unexpected text in the value of %s: expected one setting on each line, without quotes or a comment", key)
+	}
 	if !slices.Contains([]string{"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"}, mechanism) {
 		return fmt.Errorf("%s %s is not supported: expected PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512", key, cmp.Or(shown(mechanism), "GSSAPI (the default)"))
 	}

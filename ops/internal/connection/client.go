@@ -2,8 +2,10 @@ package connection
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"net"
 	"slices"
@@ -35,13 +37,25 @@ func OpenClient(ctx context.Context, bootstrap []string, id login.Identity) (*Se
 	s.cancel()
 	i := max(0, slices.IndexFunc(errs, func(err error) bool { return !remote.Refused(err) }))
 	err := fmt.Errorf("cannot connect to %s: %w", bootstrap[i], errs[i])
-	if errors.Is(err, broker.ErrWrongPassword) {
-		return nil, hint.Wrap(err, "check the credentials and the SASL mechanism; if the password was rotated, get new client files")
+	return nil, hint.Wrap(err, "%s", connectHint(err, id))
+}
+
+// connectHint names the setting that most likely caused a failure to connect.
+func connectHint(err error, id login.Identity) string {
+	op, isNetwork := errors.AsType[*net.OpError](err)
+	switch {
+	case errors.Is(err, broker.ErrWrongPassword):
+		return "check the credentials and the SASL mechanism; if the password was rotated, get new client files"
+	case errors.As(err, new(x509.UnknownAuthorityError)):
+		return "check that ssl.truststore.location or ssl.ca.location names this cluster's CA certificate"
+	case isNetwork && op.Op == "remote error" && id.Certificate.Leaf == nil: // a TLS alert
+		return "no client certificate is configured; add one, or connect to a listener that does not require mTLS"
+	case !id.Plain && id.Password.Mechanism == "" && errors.Is(err, io.EOF):
+		return "if the listener requires a password, set security.protocol to SASL_SSL"
+	case id.Plain:
+		return "check the address; if its listener uses TLS or SASL, set security.protocol to match (docs/applications.md#use-ops-with-the-clients-files)"
 	}
-	if alert, is := errors.AsType[*net.OpError](err); is && alert.Op == "remote error" && id.Certificate.Leaf == nil { // a TLS alert
-		return nil, hint.Wrap(err, "no client certificate is configured; add one, or connect to a listener that does not require mTLS")
-	}
-	return nil, hint.Wrap(err, "check the address, and that security.protocol and the other settings match its listener (docs/applications.md#use-ops-with-the-clients-files)")
+	return "check the address, and that security.protocol and the other settings match its listener (docs/applications.md#use-ops-with-the-clients-files)"
 }
 
 // metadataVersion is the feature that only KRaft clusters finalize. Each Kafka series supports a higher level of it.
