@@ -109,7 +109,7 @@ func (c Change) guard(ctx context.Context, roll rolling.Roll, choose func(contex
 		return Guarded{}, err
 	}
 	g := Guarded{emptied: emptied(roll.Disks), Probe: c.probe(roll), newVoters: newVoters(spec, previous)}
-	if g.Expiries = c.expiries(ctx, roll); c.KeepRetention && c.ExpireRecords.Check(g.Expiries) != nil {
+	if g.Expiries = c.expiries(ctx, roll); c.KeepRetention && (expiry.Consent{}).Check(g.Expiries) != nil { // a plan consents to everything
 		c.keepRetention(roll.Settings, g.Expiries)
 		g.Expiries = c.expiries(ctx, roll)
 	}
