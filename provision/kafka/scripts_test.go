@@ -87,7 +87,7 @@ func TestTools_ReplaceWrongConfigCommand(t *testing.T) {
 func TestScripts_NamedInMessagesAndManualAreShipped(t *testing.T) {
 	needs := map[string]kafka.Feature{"kafka-share-groups.sh": kafka.MovedTools}
 	named := namedScripts(t)
-	if named["kafka-share-groups.sh"] == "" || named["kafka-topics.sh"] == "" {
+	if named["kafka-consumer-perf-test.sh"] == "" || named["kafka-topics.sh"] == "" {
 		t.Fatalf("the search is broken: it found %q", named)
 	}
 	for _, v := range kafka.AllSeries() {
