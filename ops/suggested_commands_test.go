@@ -18,6 +18,7 @@ import (
 
 	"weir/ops/internal/app"
 	"weir/ops/internal/root"
+	"weir/provision/kafka/remedy"
 )
 
 // quoted matches an ops command between backticks, the form that messages use. The match also ends at a formatting
@@ -60,6 +61,27 @@ func TestSuggestedCommandsExist(t *testing.T) {
 	const minCount = 300
 	if quotedCount < minCount || unquotedCount < minCount {
 		t.Errorf("found %d quoted and %d unquoted commands, want at least %d of each; the patterns may be out of date", quotedCount, unquotedCount, minCount)
+	}
+}
+
+// A remedy assembles its commands at run time, so the string literals show only parts of them.
+func TestRemedies_CommandsParse(t *testing.T) {
+	root := root.New(&app.App{Console: app.NewConsole(nil, io.Discard, io.Discard)})
+	for action := remedy.StartNodes; action <= remedy.AddController; action++ {
+		text := remedy.Remedy{Action: action, Machines: []string{"m1", "m2"}, Unreachable: []string{"m2"}}.String()
+		commands := quoted.FindAllStringSubmatch(text, -1)
+		if len(commands) == 0 {
+			t.Errorf("remedy %d has no command: %q", action, text)
+		}
+		for _, found := range commands {
+			c, args, err := root.Find(strings.Fields(found[1]))
+			if err == nil {
+				err = c.ParseFlags(args)
+			}
+			if err != nil || !c.Runnable() {
+				t.Errorf("cannot run ops %s: %v", found[1], err)
+			}
+		}
 	}
 }
 

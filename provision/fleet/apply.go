@@ -17,6 +17,10 @@ import (
 type Change struct {
 	// Guard is nil if the servers are independent of each other.
 	Guard Guard
+	// Confirmed, if not nil, checks that the operator has confirmed any irreversible step, before any machine is locked.
+	Confirmed func(context.Context) error
+	// IfNew, if not nil, is the reason why a plan is refused if none of the machines exist yet.
+	IfNew error
 	// Packs returns the packed release when a machine needs one.
 	Packs machine.Packs
 	// Step is called for each step that a machine completes. Gate is called for ordering and health check
@@ -51,8 +55,8 @@ type Change struct {
 // Leaving machines take part in the same order and pass the same gates, except that machines being replaced go
 // first. If the guard returns steps, the change is applied in those steps.
 func (f *Fleet) Apply(ctx context.Context, targets map[string]Target, change Change) error {
-	if change.Guard != nil {
-		if err := change.Guard.CheckConfirmed(ctx); err != nil {
+	if change.Confirmed != nil {
+		if err := change.Confirmed(ctx); err != nil {
 			return fmt.Errorf("no changes were made: %w", err)
 		}
 	}

@@ -2,6 +2,7 @@ package fleet
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -39,7 +40,8 @@ func newStage(t *testing.T, running ...string) stage {
 func (s stage) change() Change {
 	return Change{
 		Guard: s.recorder, Step: s.step, Canary: s.recorder, Installed: map[string]bool{"a": true, "b": true, "c": true},
-		OnStart: func() { s.note("begun") }, OnDeferred: func(name string, _ error) { s.note("deferred", name) },
+		Confirmed: func(context.Context) error { return s.note("CheckConfirmed") },
+		OnStart:   func() { s.note("begun") }, OnDeferred: func(name string, _ error) { s.note("deferred", name) },
 	}
 }
 
@@ -132,5 +134,17 @@ func TestGuard_CallOrder(t *testing.T) {
 				golden.Compare(t, "calls/"+c.name, strings.Join(s.log.lines, "\n")+"\n")
 			})
 		})
+	}
+}
+
+func TestPlan_IfNewRefusesOnlyNewMachines(t *testing.T) {
+	s := newStage(t)
+	change, fresh := s.change(), Absent{Reason: "not created yet", Assumed: &machine.Observed{Facts: machine.Facts{Systemd: true}}}
+	change.IfNew = errors.New("nothing to migrate")
+	if _, err := s.Plan(t.Context(), s.targets, map[string]Absent{"a": fresh, "b": fresh, "c": fresh}, change); !errors.Is(err, change.IfNew) {
+		t.Errorf("got %v for new machines, want %v", err, change.IfNew)
+	}
+	if _, err := s.Plan(t.Context(), s.targets, map[string]Absent{"a": fresh}, change); err != nil {
+		t.Errorf("got %v although two machines exist", err)
 	}
 }

@@ -15,12 +15,6 @@ import (
 // NoPrechecks implements [Prechecks] for a component that accepts every change.
 type NoPrechecks struct{}
 
-// CheckConfirmed returns nil.
-func (NoPrechecks) CheckConfirmed(context.Context) error { return nil }
-
-// MayBeNew returns nil.
-func (NoPrechecks) MayBeNew() error { return nil }
-
 // MayLeave returns nil.
 func (NoPrechecks) MayLeave(context.Context, []string, []string) error { return nil }
 

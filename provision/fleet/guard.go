@@ -25,11 +25,6 @@ type Guard interface {
 
 // Prechecks run before anything is changed.
 type Prechecks interface {
-	// CheckConfirmed checks that the operator has confirmed any irreversible action.
-	CheckConfirmed(ctx context.Context) error
-	// MayBeNew checks that the component can be created as declared when none of its machines exist yet. It is
-	// called only for a plan.
-	MayBeNew() error
 	// MayLeave checks that the leaving machines can be removed safely. unreachable lists the leaving machines
 	// that cannot be reached, and interrupted lists the machines whose services the change will stop or
 	// restart.

@@ -78,7 +78,7 @@ type Absent struct {
 // would be refused or would fail because a package is unavailable. Even then, the plan contains everything that
 // is known.
 //
-// Plan uses only the Leaving, Had and Guard fields of change.
+// Plan uses only the Leaving, Installed, Guard and IfNew fields of change.
 func (f *Fleet) Plan(ctx context.Context, targets map[string]Target, absent map[string]Absent, change Change) (Plan, error) {
 	reachable, unreachable := f.splitByReachability(ctx, change.Leaving)
 	present := maps.Clone(targets)
@@ -121,10 +121,8 @@ func (f *Fleet) Plan(ctx context.Context, targets map[string]Target, absent map[
 		if _, unanswered := errors.AsType[*rollout.QueryError](refused); refused != nil && !unanswered {
 			err = errors.Join(err, fmt.Errorf("no changes were made: %w", refused))
 		}
-	} else if change.Guard != nil && len(change.Leaving) == 0 && !slices.ContainsFunc(all, func(m MachinePlan) bool { return m.Assumed == "" }) {
-		if refused := change.Guard.MayBeNew(); refused != nil {
-			err = errors.Join(err, refused)
-		}
+	} else if change.IfNew != nil && len(change.Leaving) == 0 && !slices.ContainsFunc(all, func(m MachinePlan) bool { return m.Assumed == "" }) {
+		err = errors.Join(err, change.IfNew)
 	}
 	if len(change.Leaving) == 0 {
 		return planOf(all), err

@@ -56,8 +56,6 @@ func (r *recorder) RestoreLeaders(_ context.Context, stopping []string) error {
 	return r.note("RestoreLeaders", stopping)
 }
 
-func (r *recorder) CheckConfirmed(context.Context) error          { return r.note("CheckConfirmed") }
-func (r *recorder) MayBeNew() error                               { return r.note("MayBeNew") }
 func (r *recorder) Prepare(_ context.Context, all []string) error { return r.note("Prepare", all) }
 func (r *recorder) Joined(context.Context) error                  { return r.note("Joined") }
 func (r *recorder) BeforeFirst(context.Context) error             { return r.note("BeforeFirst") }

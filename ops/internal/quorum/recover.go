@@ -20,7 +20,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/procedure"
 	"weir/provision/kafka/recovery"
-	"weir/provision/kafka/storage"
+	"weir/provision/kafka/remedy"
 	"weir/provision/machine"
 	"weir/provision/parallel"
 	"weir/provision/phrase"
@@ -43,7 +43,7 @@ func (a commands) recoverCommand() *cobra.Command {
 		Use:   "recover --lost MACHINE...",
 		Short: "Restore the quorum after a majority of the controllers lost their metadata",
 		Long: `Restore a KRaft quorum from the most complete surviving copy of the metadata log, which can be on
-a broker. Use this command only if the disks are permanently lost; see ` + storage.RecoveryManual + `.
+a broker. Use this command only if the disks are permanently lost; see ` + remedy.RecoveryManual + `.
 
 Name every lost machine with --lost. A machine that is only unreachable could come back and form a
 second quorum, so weir never assumes that a machine is lost.
@@ -98,7 +98,7 @@ func (f recoverFlags) stepTimeout(ctx context.Context) time.Duration {
 
 // resumeCommand returns the command that continues this recovery with the same flags.
 func (f recoverFlags) resumeCommand() string {
-	command := storage.RecoverCommand(f.lost)
+	command := remedy.RecoverCommand(f.lost)
 	if f.timeout != rollout.DefaultTimeout {
 		command += " --timeout " + f.timeout.String()
 	}
@@ -162,7 +162,7 @@ func (a commands) recover(ctx context.Context, f recoverFlags) error {
 	}
 	a.Println(describe(plan, a.Console.OutStyle))
 	if f.DryRun {
-		a.Println(hint.Line("to carry out this plan, run `" + storage.RecoverCommand(f.lost) + "`"))
+		a.Println(hint.Line("to carry out this plan, run `" + remedy.RecoverCommand(f.lost) + "`"))
 		return nil
 	}
 	if err := a.confirm(f, s.Cluster.Name); err != nil {
@@ -239,7 +239,7 @@ func checkCommittedOffsets(ctx context.Context, s *connection.Session, warn func
 			}
 		}
 		if len(partitions) > 0 {
-			warn(fmt.Sprintf("group %s has committed offsets beyond the end of %s, and would skip new records; see %s", g.Name, phrase.List(partitions), storage.RecoveryManual))
+			warn(fmt.Sprintf("group %s has committed offsets beyond the end of %s, and would skip new records; see %s", g.Name, phrase.List(partitions), remedy.RecoveryManual))
 		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"weir/ops/internal/ui/table"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/recovery"
-	"weir/provision/kafka/storage"
+	"weir/provision/kafka/remedy"
 	"weir/provision/phrase"
 )
 
@@ -102,7 +102,7 @@ func summarize(p *recovery.Plan, cluster string, took time.Duration) string {
 	}
 	text := fmt.Sprintf("cluster %s: the quorum was recovered in %s\n", cluster, table.Seconds(took.Seconds()))
 	if len(p.Remaining()) > 0 {
-		return text + "next: repair or replace the remaining machines (" + storage.RecoveryManual + "), then run `ops up`"
+		return text + "next: repair or replace the remaining machines (" + remedy.RecoveryManual + "), then run `ops up`"
 	}
-	return text + "next: restart your clients (" + storage.RecoveryManual + "), then run `ops verify`"
+	return text + "next: restart your clients (" + remedy.RecoveryManual + "), then run `ops verify`"
 }

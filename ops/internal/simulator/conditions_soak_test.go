@@ -24,7 +24,7 @@ const moduleRoot = "../../.."
 // mutatedFiles matches the gates, the loss checks, the procedures and the fleet.
 var mutatedFiles = []string{
 	"provision/kafka/rolling/*.go", "provision/kafka/cluster/view.go", "provision/kafka/cluster/quorum.go", "provision/kafka/internal/loss/*.go",
-	"provision/kafka/recovery/*.go", "provision/kafka/migration/*.go", "provision/kafka/roles/*.go",
+	"provision/kafka/recovery/*.go", "provision/kafka/migration/*.go", "provision/kafka/roles/*.go", "provision/kafka/quorum/*.go",
 	"provision/zookeeper/ensemble.go", "provision/zookeeper/steps.go", "provision/zookeeper/leave.go", "provision/fleet/*.go",
 }
 
@@ -46,7 +46,7 @@ var (
 	// checkCall matches the call of a function that evaluates the cluster.
 	checkCall = regexp.MustCompile(`\b([cC]heck|[mM]ay|[cC]an|refuse)([A-Z]\w*)?\(`)
 	// newRefusal matches a statement that creates an error or a finding.
-	newRefusal = regexp.MustCompile(`errors\.New\(|fmt\.Errorf\(|hint\.Wrap\(|backoff\.Permanent\(|Error\{|Reason\{|\berr[A-Z]\w*|\.Add\(.*"`)
+	newRefusal = regexp.MustCompile(`\bwait\(|errors\.New\(|fmt\.Errorf\(|hint\.Wrap\(|backoff\.Permanent\(|Error\{|Reason\{|\berr[A-Z]\w*|\.Add\(.*"`)
 	// failedCall matches a condition that only passes on an error.
 	failedCall = regexp.MustCompile(`\b\w*([eE]rr|failed)(\(\))? != nil`)
 )

@@ -179,6 +179,8 @@ var regressions = map[string]string{
 	"a broker that an unfinished update added can be declared again":      "dedicated:14 colocated add up@31 revert balance repair",
 	"leadership returns after a repair while another broker lagged":       "old:0 tls up@13 stop-all replace:m1 repair",
 	"a restart loads the key store that an earlier run has written":       "vault:9 replace:m5 renew@40:m6 repair",
+	"a former voter's old directory does not block a role change":         "plain:1 empty:m1 wait start>kill up wait controller:m4 up succeeds",
+	"a controller starts before the broker that knows no other":           "plain:1 controller:m4 remove_voter>kill up wait stop:m4 stop:m1 start:m1 wait up succeeds",
 }
 
 func TestRegressions(t *testing.T) {

@@ -18,7 +18,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/procedure"
-	"weir/provision/kafka/rolling"
+	"weir/provision/kafka/remedy"
 	"weir/provision/kafka/storage"
 	"weir/provision/phrase"
 	"weir/provision/rollout"
@@ -80,7 +80,7 @@ func (e Encryption) securitySteps(ctx context.Context, now map[string]kafka.Logi
 			return append([]fleet.Step{{Text: textAwaitVoterListeners, Do: func(ctx context.Context) error {
 				err := rollout.Wait(ctx, timeout.Scaled(ctx, recordTimeout), check, nil)
 				if _, down := e.Roll.Admin.View(ctx); err != nil && down != nil {
-					return rolling.NeedsQuorum(err)
+					return remedy.For(remedy.StartNodes).Wrap(err)
 				}
 				return err
 			}}}, steps...), nil

@@ -1,7 +1,9 @@
 package kafkatest
 
 import (
+	"cmp"
 	"context"
+	"encoding/base64"
 	"encoding/binary"
 	"fmt"
 	"io"
@@ -22,15 +24,16 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-// Fake is a cluster and its machines that never change, and that record the requests and scripts they receive.
+// Fake is a cluster and its machines that no call to a guard changes for the next one, and that record the requests and scripts they receive.
 // Its only partition has a replica on each of the first two brokers. It dials only its own loopback listeners.
 type Fake struct {
 	// Running describes the cluster as it currently runs.
 	Running kafka.Spec
 	// Down lists the machines whose servers are stopped, and Empty the machines without data.
 	Down, Empty []string
-	// Migration is the output of the script that reads a machine's migration status.
-	Migration string
+	// BrokerFile, if set, is the content of every broker's properties file, and ControllerFile that of a migration controller
+	// next to each.
+	BrokerFile, ControllerFile string
 	// Levels holds the finalized feature levels.
 	Levels map[string]int16
 	// Znodes holds the content of ZooKeeper, by path.
@@ -137,6 +140,11 @@ func (f *Fake) respond(b kafka.Broker, req kmsg.Request) kmsg.Response {
 		for _, resource := range req.(*kmsg.DescribeConfigsRequest).Resources {
 			r.Resources = append(r.Resources, f.describeConfigs(b, resource))
 		}
+	case *kmsg.RemoveRaftVoterResponse:
+		f.add(kmsg.NameForKey(req.Key()), "")
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		f.removed = append(f.removed, req.(*kmsg.RemoveRaftVoterRequest).VoterID)
 	default:
 		f.add(kmsg.NameForKey(req.Key()), "")
 	}
@@ -168,7 +176,12 @@ func (f *Fake) describeQuorum(r *kmsg.DescribeQuorumResponse) {
 		voters = f.Running.ExpectedVoters()
 	}
 	p := kmsg.DescribeQuorumResponseTopicPartition{LeaderID: voters[0].ID}
+	f.mu.Lock()
+	defer f.mu.Unlock()
 	for _, c := range voters {
+		if slices.Contains(f.removed, c.ID) {
+			continue
+		}
 		voter := kmsg.DescribeQuorumResponseTopicPartitionReplicaState{ReplicaID: c.ID, ReplicaDirectoryID: directoryOf(c.ID), LastCaughtUpTimestamp: 1}
 		if slices.Contains(f.Down, c.Machine) {
 			voter.LastCaughtUpTimestamp = -1
@@ -209,8 +222,8 @@ func (f *Fake) Machine(name string) remote.Runner {
 				id = b.ID
 			}
 		}
-		if controllerDir := f.Running.ControllerLayout().DataDir; s.Step == "inspect the metadata directory" && strings.Contains(s.Text, controllerDir) {
-			step, id, dir = "inspect the controller's directory", kafka.ControllerID(id), controllerDir
+		if controllerDir := f.Running.ControllerLayout().DataDir; s.Step == "inspect the node" && strings.Contains(s.Text, controllerDir) {
+			step, id, dir = "inspect the controller", kafka.ControllerID(id), controllerDir
 			for _, c := range f.Running.Controllers {
 				if c.Machine == name {
 					id = c.ID
@@ -230,14 +243,22 @@ func (f *Fake) output(step, machine, dir string, id int32) string {
 		return "0 0 0"
 	case step == "inspect the broker's data directories":
 		return "1 0 0"
-	case step == "inspect the metadata directory" && !empty:
-		return fmt.Sprintf("formatted\t%s\t%s\t%d\t%s\nrecords\t%[1]s\ninstalled\n", dir, fakeClusterID, id, directoryOf(id))
-	case step == "read the migration status" && !empty:
-		return f.Migration
-	case step == "read the node roles" && !empty:
-		return f.Running.BrokerNode(kafka.Broker{Machine: machine, ID: id}).Roles.String() + "\n\n\n"
+	case step == "inspect the node" && !empty:
+		text := fmt.Sprintf("formatted\t%s\t%s\t%d\t%s\nrecords\t%[1]s\ninstalled\nstate\t", dir, fakeClusterID, id, directoryOf(id))
+		if dir == f.Running.Layout.DataDir {
+			return text + "active\n" + ConfigLine(cmp.Or(f.BrokerFile, "process.roles="+f.Running.BrokerNode(kafka.Broker{Machine: machine, ID: id}).Roles.String()))
+		}
+		if f.ControllerFile == "" {
+			return text + "inactive\n"
+		}
+		return text + "active\n" + ConfigLine(f.ControllerFile)
 	case step == "reading the boot id":
 		return "790dc28f-4fd3-4709-b307-0eac4f6d9369-15 no\n"
 	}
 	return ""
+}
+
+// ConfigLine returns the line in which the observation of a node reports the content of its properties file.
+func ConfigLine(content string) string {
+	return "config\t" + base64.StdEncoding.EncodeToString([]byte(content)) + "\n"
 }

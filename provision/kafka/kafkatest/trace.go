@@ -16,6 +16,8 @@ type Trace struct {
 	mu     sync.Mutex
 	events []event
 	text   strings.Builder
+	// removed lists the voters that the current call has removed.
+	removed []int32
 }
 
 // event is a request or script. Consecutive events of one kind on different machines are merged, because they
@@ -43,7 +45,7 @@ func (t *Trace) add(what, machine string) {
 func (t *Trace) Section(title string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.events = nil
+	t.events, t.removed = nil, nil
 	fmt.Fprintf(&t.text, "\n# %s\n", title)
 }
 
@@ -55,7 +57,7 @@ func (t *Trace) Returned(call string, err error, results ...any) {
 	for _, e := range t.events {
 		fmt.Fprintf(&t.text, "    %s\n", strings.TrimSpace(e.what+" "+strings.Join(slices.Sorted(slices.Values(e.machines)), " ")))
 	}
-	t.events = nil
+	t.events, t.removed = nil, nil
 	for _, result := range results {
 		if text := fmt.Sprint(result); text != "[]" && text != "map[]" {
 			fmt.Fprintf(&t.text, "    = %s\n", text)

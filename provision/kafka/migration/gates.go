@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"syscall"
 
@@ -16,6 +15,7 @@ import (
 	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/quorum"
 	"weir/provision/kafka/rolling"
 	"weir/provision/kafka/storage"
 	"weir/provision/remote"
@@ -95,10 +95,10 @@ func (c combinedGates) Repair(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if !c.Admin.Version().UsesKRaft() { // otherwise, the migration is being finalized, and they are about to leave
-		c.restoreVoters(ctx, v)
+	if c.Admin.Version().UsesKRaft() { // the migration is being finalized, so none is added back
+		return c.controllers.Reach(ctx, v, quorum.Goal{Remove: quorum.LaggingDepartures})
 	}
-	return c.controllers.RemoveLost(ctx, v)
+	return c.controllers.RepairQuorum(ctx, v)
 }
 
 // CanStop extends the brokers' check by also requiring a quorum among the other migration controllers.
@@ -129,7 +129,7 @@ func (c combinedGates) Release(ctx context.Context, machine string) error {
 		return err
 	}
 	id, _ := c.ID(machine)
-	return c.controllers.RemoveVoter(ctx, v, kafka.ControllerID(id))
+	return c.controllers.Reach(ctx, v, quorum.Goal{Release: []int32{kafka.ControllerID(id)}})
 }
 
 // CheckRejoined checks the broker. From the first call on, only new fetches from the machine's controller
@@ -240,7 +240,7 @@ func (m Migration) format(ctx context.Context, name string) error {
 		if b.Machine != name {
 			continue
 		}
-		is, err := disk.Metadata(ctx, b.ID)
+		is, err := disk.Observe(ctx, b.ID)
 		if err != nil || is.Formatted {
 			return err
 		}
@@ -337,19 +337,20 @@ func (f finalizingGates) Repair(ctx context.Context) error {
 	if err := f.combinedGates.Repair(ctx); err != nil {
 		return err
 	}
-	for _, name := range slices.Sorted(maps.Keys(f.controllers.Brokers)) {
-		if f.statuses[name].controller {
-			continue
-		}
-		v, err := f.Admin.View(ctx)
-		if err == nil {
-			err = f.RemoveVoter(ctx, v, f.controllers.Brokers[name])
-		}
-		if err != nil {
-			return err
+	var lost []int32
+	for name, id := range f.controllers.Brokers {
+		if !f.statuses[name].controller {
+			lost = append(lost, id)
 		}
 	}
-	return nil
+	if len(lost) == 0 {
+		return nil
+	}
+	v, err := f.Admin.View(ctx)
+	if err != nil {
+		return err
+	}
+	return f.Reach(ctx, v, quorum.Goal{Release: lost})
 }
 
 // CheckRejoined checks only the broker.
@@ -370,7 +371,7 @@ func (f finalizingGates) Healthy(ctx context.Context) error {
 	if err := append(v.CheckBrokers(f.Machines()), v.CheckPartitions()...).Err(); err != nil {
 		return err
 	}
-	return f.EnsureVoters(ctx, v)
+	return f.Reach(ctx, v, f.AdmitAll(v))
 }
 
 // onlyUnreachable reports whether err consists only of failures to connect to machines.

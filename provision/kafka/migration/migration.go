@@ -18,6 +18,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/procedure"
 	"weir/provision/kafka/registry"
+	"weir/provision/kafka/remedy"
 	"weir/provision/kafka/rolling"
 	"weir/provision/machine"
 	"weir/provision/rollout"
@@ -180,7 +181,7 @@ func (m Migration) mayFinish(ctx context.Context, all machineStatuses) error {
 	}
 	if _, down := errors.AsType[*brokerDownError](err); down {
 		if _, stopped := m.Roll.Admin.View(ctx); stopped != nil { // otherwise the broker may need more than a start
-			return rolling.NeedsQuorum(err)
+			return remedy.For(remedy.StartNodes).Wrap(err)
 		}
 	}
 	if err != nil {

@@ -194,7 +194,7 @@ func TestCheckConfirmed_RefusesUpgradeBeforeFinalization(t *testing.T) {
 	m := migrationTo(t, kafka.InKRaft)
 	m.Spec.Version, m.ConfirmIrreversible, m.Roll.Disks = "4.0.2", true, map[string]storage.Disk{}
 	for name := range m.Roll.Brokers {
-		m.Roll.Disks[name] = storage.Disk{Machine: remotetest.New(name).On(remotetest.Any(), remotetest.Stdout("roles\tbroker\ninstalled\ncontroller\nwrites\n"))}
+		m.Roll.Disks[name] = storage.Disk{Machine: remotetest.New(name).On(remotetest.Any(), remotetest.Stdout(kafkatest.ConfigLine("process.roles=broker\nzookeeper.metadata.migration.enable=true\n")))}
 	}
 	if err := m.CheckConfirmed(t.Context()); err == nil || !strings.Contains(err.Error(), "has not been finalized") {
 		t.Errorf("got %v, want a refusal", err)
@@ -260,11 +260,12 @@ func TestStatus_DetectsPhaseFromFiles(t *testing.T) {
 		m := migrationTo(t, kafka.Migrated)
 		m.Spec.Layout.ConfigDir = dir
 		m.Roll.Disks = map[string]storage.Disk{"m1": {Machine: runner, Dir: dir + "/data", Config: dir + "/server.properties"}}
-		got, err := m.status(t.Context(), "m1")
+		m.Roll.Brokers = map[string]int32{"m1": 1}
+		all, err := m.statuses(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got.phase() != c.want || !got.stale || got.installed != (len(c.files) > 0) {
+		if got := all["m1"]; got.phase() != c.want || !got.stale || got.installed != (len(c.files) > 0) {
 			t.Errorf("%q: got %+v, %s; want %s", c.files, got, got.phase(), c.want)
 		}
 	}

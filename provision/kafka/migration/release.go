@@ -9,11 +9,10 @@ import (
 	"slices"
 	"time"
 
-	"weir/provision/broker"
 	"weir/provision/fleet"
 	"weir/provision/hint"
 	"weir/provision/kafka"
-	"weir/provision/kafka/rolling"
+	"weir/provision/kafka/quorum"
 	"weir/provision/machine"
 	"weir/provision/parallel"
 	"weir/provision/progress"
@@ -95,30 +94,15 @@ func (m Migration) retireControllers(ctx context.Context) error {
 	return m.onAll(ctx, "remove the controller's metadata", m.clearScriptFor)
 }
 
-// transferVotes returns nil once all brokers are caught-up voters and no migration controller is a voter. It
-// removes the quorum leader last.
+// transferVotes returns nil once all brokers are caught-up voters and no migration controller is a voter.
 func (m Migration) transferVotes(ctx context.Context) error {
 	v, err := m.Roll.Admin.View(ctx)
 	if err != nil {
 		return err
 	}
-	if err := m.Roll.EnsureVoters(ctx, v); err != nil {
-		return err
-	}
-	colocated := rolling.ByID(m.controllers.Brokers)
-	for {
-		if v, err = m.Roll.Admin.View(ctx); err != nil {
-			return err
-		}
-		voters := slices.DeleteFunc(slices.Clone(v.Quorum.Voters), func(r broker.QuorumReplica) bool { return colocated[r.ID] == "" })
-		if len(voters) == 0 {
-			return nil
-		}
-		next := max(0, slices.IndexFunc(voters, func(r broker.QuorumReplica) bool { return r.ID != v.Controller }))
-		if err := m.Roll.RemoveReplica(ctx, v, voters[next]); err != nil {
-			return err
-		}
-	}
+	g := m.Roll.AdmitAll(v)
+	g.Remove = quorum.AllFormer
+	return m.Roll.Reach(ctx, v, g)
 }
 
 // agreementRounds is how many consecutive times all brokers must report the same controller. A broker that

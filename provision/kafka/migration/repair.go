@@ -5,7 +5,6 @@ import (
 	"maps"
 
 	"weir/provision/kafka"
-	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/rolling"
 )
 
@@ -36,12 +35,4 @@ func (m Migration) Finish(ctx context.Context) error {
 		return m.newCombinedGates(nil, nil).Healthy(ctx)
 	}
 	return m.Roll.Finish(ctx)
-}
-
-// restoreVoters adds the migration controllers back to the quorum after their disks or machines were replaced. It
-// ignores errors, because the gates report a controller that cannot be added yet.
-func (c combinedGates) restoreVoters(ctx context.Context, quorum cluster.View) {
-	if len(quorum.CheckQuorum(c.controllers.Machines())) > 0 {
-		_ = c.controllers.EnsureVoters(ctx, quorum)
-	}
 }

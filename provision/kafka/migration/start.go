@@ -2,6 +2,7 @@ package migration
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -98,7 +99,9 @@ func (b startGates) Order(ctx context.Context, pending []string) ([]rollout.Turn
 // Repair adds replaced controllers to the quorum, if it has a leader.
 func (b startGates) Repair(ctx context.Context) error {
 	if v, err := b.combined.controllers.Admin.View(ctx); err == nil {
-		b.combined.restoreVoters(ctx, v)
+		if err := b.combined.controllers.RepairQuorum(ctx, v); err != nil {
+			return err
+		}
 	}
 	return b.Roll.Repair(ctx)
 }
@@ -121,8 +124,7 @@ func (b startGates) CanStop(ctx context.Context, machine string) error {
 // Healthy returns nil once all controllers are voters and the done check passes.
 func (b startGates) Healthy(ctx context.Context) error {
 	if err := b.combined.controllers.CheckVoters(ctx); err != nil {
-		_ = b.combined.controllers.SetVoters(ctx) // a replaced controller joins as an observer; err names what is missing
-		return err
+		return errors.Join(err, b.combined.controllers.SetVoters(ctx)) // a replaced controller joins as an observer
 	}
 	if b.combined.done == nil {
 		return nil

@@ -3,20 +3,16 @@ package migration
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"weir/provision/kafka"
-	"weir/provision/machine"
+	"weir/provision/kafka/storage"
 	"weir/provision/parallel"
-	"weir/provision/remote"
 )
 
-// machineStatus is the migration state of one machine, as read from its files.
+// machineStatus is the migration state of one machine, as derived from the observations of its broker and its controller.
 type machineStatus struct {
-	machine string
 	// roles and copying are the broker's process.roles and zookeeper.metadata.migration.enable values.
 	roles, copying string
 	// installed is true if the machine has a broker, controller if it has a migration controller, and writes if
@@ -64,78 +60,41 @@ func lacksBroker(p machineStatus) bool { return !p.installed }
 // finalizing reports whether the machine has passed the last phase that can be rolled back.
 func finalizing(p machineStatus) bool { return p.phase() > kafka.Migrated }
 
-// statusScript prints one keyword per line for each condition that holds, followed by a tab and a value if
-// there is one.
-const statusScript = `export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
-value() { sed -n "s/^$1=//p" "$2" 2>/dev/null | head -n 1; }
-broker=%s controller=%s holds=%s
-set -f -- %s
-if [ -f "$broker" ]; then echo installed; fi
-printf 'roles\t%%s\n' "$(value 'process\.roles' "$broker")"
-printf 'copying\t%%s\n' "$(value 'zookeeper\.metadata\.migration\.enable' "$broker")"
-case "$(value 'controller\.quorum\.bootstrap\.servers' "$broker")," in , | *:%d,*) ;; *) echo moved ;; esac
-if [ -f "$controller" ]; then echo controller; fi
-if [ "$(value 'zookeeper\.metadata\.migration\.enable' "$controller")" = true ]; then echo writes; fi
-if [ -e "$holds" ] && [ -n "$(ls -A "$holds")" ] || systemctl is-active --quiet %s; then echo holds; fi
-if [ -e %s ]; then echo pending; fi
-if ! systemctl is-active --quiet %s; then echo stopped; fi
-for d in "$@"; do
-  if [ -d "$d/__cluster_metadata-0" ]; then echo stale; fi
-done
-`
-
-// maxStatusBytes limits the script's output. It is ample even for a machine with a dozen disks.
-const maxStatusBytes = 4 << 10
-
-func (m Migration) status(ctx context.Context, name string) (machineStatus, error) {
-	p, d := machineStatus{machine: name, brokerOnly: slices.Contains(m.Spec.BrokerOnly(), name)}, m.Roll.Disks[name]
-	s := m.Spec
-	text := fmt.Sprintf(statusScript, remote.Quote(d.Config), remote.Quote(s.ControllerFile()), remote.Quote(s.ControllerLayout().DataDir),
-		remote.QuoteAll(d.Dirs()...), kafka.MigrationPort, kafka.ControllerUnit, remote.Quote(machine.PendingPath(kafka.Unit)), kafka.Unit)
-	res, err := d.Machine.Run(ctx, remote.Script{Step: "read the migration status", Text: text, Root: true, Limit: maxStatusBytes})
-	if err != nil {
-		return p, err
+func statusOf(broker, controller storage.Observation, brokerOnly bool) machineStatus {
+	const migrates = "zookeeper.metadata.migration.enable"
+	settings := broker.Settings()
+	return machineStatus{
+		roles: settings["process.roles"], copying: settings[migrates],
+		installed: broker.Configured, controller: controller.Configured, writes: controller.Settings()[migrates] == "true",
+		holds: controller.Occupied || controller.Running(), stale: broker.Log.Exists, pending: broker.Pending, stopped: !broker.Running(),
+		brokerOnly: brokerOnly, moved: settings[kafka.BootstrapControllersKey] != "" && !broker.BootstrapsFromPort(kafka.MigrationPort),
 	}
-	for line := range strings.Lines(string(res.Stdout)) {
-		word, value, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "\t")
-		switch word {
-		case "installed":
-			p.installed = true
-		case "roles":
-			p.roles = value
-		case "copying":
-			p.copying = value
-		case "controller":
-			p.controller = true
-		case "writes":
-			p.writes = true
-		case "holds":
-			p.holds = true
-		case "stale":
-			p.stale = true
-		case "moved":
-			p.moved = true
-		case "pending":
-			p.pending = true
-		case "stopped":
-			p.stopped = true
-		}
-	}
-	return p, nil
 }
 
 // machineStatuses holds the status of each declared machine, by name.
 type machineStatuses map[string]machineStatus
 
 func (m Migration) statuses(ctx context.Context) (machineStatuses, error) {
-	all, errs := parallel.Try(slices.Sorted(maps.Keys(m.Roll.Brokers)), func(name string) (machineStatus, error) { return m.status(ctx, name) })
-	found := machineStatuses{}
-	for i, p := range all {
-		if errs[i] == nil {
-			found[p.machine] = p
+	names := slices.Sorted(maps.Keys(m.Roll.Brokers))
+	brokers, errs := parallel.Try(names, func(name string) (storage.Observation, error) {
+		return m.Roll.Disks[name].Observe(ctx, m.Roll.Brokers[name])
+	})
+	var reached []int
+	for i, err := range errs {
+		if err == nil {
+			reached = append(reached, i)
 		}
 	}
-	return found, errors.Join(errs...)
+	controllers, failed := parallel.Try(reached, func(i int) (storage.Observation, error) {
+		return storage.ControllerDisk(m.Spec, m.Roll.Disks[names[i]].Machine).Observe(ctx, kafka.ControllerID(brokers[i].ID))
+	})
+	found := machineStatuses{}
+	for j, i := range reached {
+		if failed[j] == nil {
+			found[names[i]] = statusOf(brokers[i], controllers[j], slices.Contains(m.Spec.BrokerOnly(), names[i]))
+		}
+	}
+	return found, errors.Join(slices.Concat(errs, failed)...)
 }
 
 // Phases returns the migration phase of each reachable declared machine, based on its files. It requires only

@@ -108,7 +108,7 @@ func (c Change) unadopted(ctx context.Context, d kafka.Declaration) (pending, st
 		if !stays || seen.Services[v.Unit].Enabled {
 			return server{}
 		}
-		dir, err := storage.BrokerDisk(on, d.Spec.ConfigFile(), []string{v.Takeover.Data}).Metadata(ctx, n.ID)
+		dir, err := storage.BrokerDisk(on, d.Spec.ConfigFile(), []string{v.Takeover.Data}).Observe(ctx, n.ID)
 		return server{exists: err == nil && dir.Records}
 	}) {
 		if s.exists {

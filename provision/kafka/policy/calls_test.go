@@ -11,7 +11,6 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/encryption"
 	"weir/provision/kafka/kafkatest"
-	"weir/provision/kafka/migration"
 	"weir/provision/kafka/roles"
 	"weir/provision/kafka/rolling"
 	"weir/provision/kafka/storage"
@@ -34,8 +33,9 @@ type scenario struct {
 
 func scenarios(t *testing.T) []scenario {
 	const (
-		inZooKeeper = "installed\n"
-		migrated    = "installed\nroles\tbroker\ncontroller\nwrites\nholds\n"
+		inZooKeeper = "zookeeper.connect=zk\n"
+		migrated    = "process.roles=broker\n"
+		writes      = "zookeeper.metadata.migration.enable=true\n"
 	)
 	all, m1, m3 := []string{"m1", "m2", "m3"}, []string{"m1"}, []string{"m3"}
 	combined, dedicated := kafkatest.Combined("4.4.0"), kafkatest.Dedicated()
@@ -57,7 +57,7 @@ func scenarios(t *testing.T) []scenario {
 	return []scenario{
 		{name: "first-install", want: combined, cluster: &kafkatest.Fake{Running: combined, Down: all, Empty: all}, start: all},
 		{name: "rolling-restart", want: combined, cluster: &kafkatest.Fake{Running: combined}, start: m3, restart: all},
-		{name: "rolling-restart-zookeeper", want: phase(kafka.InZooKeeper), cluster: &kafkatest.Fake{Running: phase(kafka.InZooKeeper), Migration: inZooKeeper}, start: m3, restart: all},
+		{name: "rolling-restart-zookeeper", want: phase(kafka.InZooKeeper), cluster: &kafkatest.Fake{Running: phase(kafka.InZooKeeper), BrokerFile: inZooKeeper}, start: m3, restart: all},
 		{name: "broker-down", want: four, cluster: &kafkatest.Fake{Running: four, Down: []string{"m4"}}, start: m3, restart: m1, unreachable: []string{"m4"}},
 		{name: "broker-down-tolerated", want: five, cluster: &kafkatest.Fake{Running: five, Down: []string{"m5"}}, start: m3, restart: m1, unreachable: []string{"m5"}},
 		{name: "add-machine", want: combined, cluster: &kafkatest.Fake{Running: two, Empty: m3}, start: m3, restart: m1},
@@ -68,10 +68,10 @@ func scenarios(t *testing.T) []scenario {
 		{name: "to-dedicated", want: dedicated, cluster: &kafkatest.Fake{Running: combined, Levels: dynamic}, start: []string{"m4"}, restart: m1, unreachable: m3, withRoles: true},
 		{name: "unchanged-roles", want: combined, cluster: &kafkatest.Fake{Running: combined, Levels: dynamic}, start: m3, restart: m1, withRoles: true},
 		{name: "roles-with-authentication", want: kafkatest.SecuredDedicated("ca"), cluster: &kafkatest.Fake{Running: kafkatest.Encrypted("ca"), Levels: dynamic}, start: m3, withRoles: true},
-		{name: "migration-begin", want: phase(kafka.Migrated), cluster: &kafkatest.Fake{Running: phase(kafka.Migrated), Migration: inZooKeeper, Znodes: notCopied}, start: m3, restart: m1},
-		{name: "migration-resume", want: phase(kafka.Migrated), cluster: &kafkatest.Fake{Running: phase(kafka.Migrated), Migration: inZooKeeper, Znodes: copied}, start: m3, restart: m1},
-		{name: "migration-rollback", want: phase(kafka.InZooKeeper), cluster: &kafkatest.Fake{Running: phase(kafka.Migrated), Migration: migrated, Znodes: copied}, start: m3, restart: m1},
-		{name: "migration-finalize", want: phase(kafka.InKRaft), cluster: &kafkatest.Fake{Running: phase(kafka.Migrated), Migration: migrated}, start: m3, restart: m1},
+		{name: "migration-begin", want: phase(kafka.Migrated), cluster: &kafkatest.Fake{Running: phase(kafka.Migrated), BrokerFile: inZooKeeper, Znodes: notCopied}, start: m3, restart: m1},
+		{name: "migration-resume", want: phase(kafka.Migrated), cluster: &kafkatest.Fake{Running: phase(kafka.Migrated), BrokerFile: inZooKeeper, Znodes: copied}, start: m3, restart: m1},
+		{name: "migration-rollback", want: phase(kafka.InZooKeeper), cluster: &kafkatest.Fake{Running: phase(kafka.Migrated), BrokerFile: migrated, ControllerFile: writes, Znodes: copied}, start: m3, restart: m1},
+		{name: "migration-finalize", want: phase(kafka.InKRaft), cluster: &kafkatest.Fake{Running: phase(kafka.Migrated), BrokerFile: migrated, ControllerFile: writes}, start: m3, restart: m1},
 	}
 }
 
@@ -100,10 +100,11 @@ func (c scenario) roll(t *testing.T) rolling.Roll {
 // guard starts the cluster and returns the guard for the change.
 func (c scenario) guard(t *testing.T) fleet.Guard {
 	s, roll := c.want.WithDefaults(), c.roll(t)
-	listeners := encryption.Encryption{Spec: s}
-	g := Combined(migration.NewMigration(s, roll), listeners)
-	if s.HasDedicated() {
-		g = Dedicated(rolling.NewDedicated(s, roll, nil), listeners)
+	g, confirmed, ifNew := Change{Declaration: kafka.Declaration{Spec: s}}.declaredGuard(roll, map[string]rolling.DepartingBroker{}, encryption.Encryption{Spec: s})
+	if confirmed != nil {
+		c.cluster.Section("migration")
+		c.cluster.Returned("Confirmed", confirmed(t.Context()))
+		c.cluster.Returned("IfNew", ifNew)
 	}
 	if c.withRoles {
 		return WithRoles(g, roles.Change{Spec: s, Roll: roll})
@@ -115,8 +116,6 @@ func (c scenario) guard(t *testing.T) fleet.Guard {
 func (c scenario) record(ctx context.Context, title string, g fleet.Guard) {
 	trace := &c.cluster.Trace
 	trace.Section(title)
-	trace.Returned("CheckConfirmed", g.CheckConfirmed(ctx))
-	trace.Returned("MayBeNew", g.MayBeNew())
 	trace.Returned("MayLeave", g.MayLeave(ctx, nil, c.restart))
 	final, err := g.FinalSteps(ctx, nil)
 	trace.Returned("FinalSteps", err, final)

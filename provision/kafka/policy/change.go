@@ -128,19 +128,19 @@ func (c Change) guard(ctx context.Context, roll rolling.Roll, choose func(contex
 	c.markNeverCreated(ctx, roll.Leaving, func(name string) storage.Disk { return roll.Disks[name] })
 	c.markNeverCreated(ctx, controllers, func(name string) storage.Disk { return storage.ControllerDisk(previous[0], roll.Disks[name].Machine) })
 	change := roles.Change{Spec: spec, Previous: previous, Roll: roll, OnEvent: c.OnEvent}
-	declared := c.declaredGuard(roll, controllers, listeners)
-	if err := checkReplacedInPlace(ctx, declared, change); err != nil {
+	g.Guard, g.Confirmed, g.IfNew = c.declaredGuard(roll, controllers, listeners)
+	if err := checkReplacedInPlace(ctx, g.Guard, change); err != nil {
 		return Guarded{}, err
 	}
-	g.Guard = WithRoles(declared, change)
+	g.Guard = WithRoles(g.Guard, change)
 	return g, nil
 }
 
-// declaredGuard returns the guard that applies once the declared controllers are the voters. controllers holds the
-// dedicated controllers that are no longer declared.
-func (c Change) declaredGuard(roll rolling.Roll, controllers map[string]rolling.DepartingBroker, listeners encryption.Encryption) fleet.Guard {
+// declaredGuard returns the guard that applies once the declared controllers are the voters, and the checks of a
+// migration for [Guarded]. controllers holds the dedicated controllers that are no longer declared.
+func (c Change) declaredGuard(roll rolling.Roll, controllers map[string]rolling.DepartingBroker, listeners encryption.Encryption) (g fleet.Guard, confirmed func(context.Context) error, ifNew error) {
 	if c.Spec.HasDedicated() {
-		return Dedicated(rolling.NewDedicated(c.Spec, roll, controllers), listeners)
+		return Dedicated(rolling.NewDedicated(c.Spec, roll, controllers), listeners), nil, nil
 	}
 	// A departing dedicated controller passes the same gates as a drained broker.
 	maps.DeleteFunc(controllers, func(name string, _ rolling.DepartingBroker) bool { return roll.Declares(name) })
@@ -148,7 +148,7 @@ func (c Change) declaredGuard(roll rolling.Roll, controllers map[string]rolling.
 	roll.Leaving = controllers
 	migrator := migration.NewMigration(c.Spec, roll)
 	migrator.ConfirmIrreversible, migrator.OnEvent = c.ConfirmIrreversible, c.OnEvent
-	return Combined(migrator, listeners)
+	return Combined(migrator, listeners), migrator.CheckConfirmed, migrator.MayBeNew()
 }
 
 func (c Change) previousSpecs() (specs []kafka.Spec) {

@@ -19,6 +19,10 @@ type Guarded struct {
 	// Startup is not nil if the cluster has to be started first. The other fields are then empty, so ask again afterwards.
 	Startup *Startup
 	Guard   fleet.Guard
+	// Confirmed, if not nil, checks that the operator has confirmed any irreversible step. It must pass before the change is applied.
+	Confirmed func(context.Context) error
+	// IfNew, if not nil, is the reason why the declaration cannot be applied to new machines.
+	IfNew error
 	// Probe sends canary traffic to the cluster during the change. It is nil if the cluster cannot be probed.
 	Probe *probe.Probe
 	// Expiries lists the records that the change expires.

@@ -29,10 +29,6 @@ type combined struct {
 	listeners encryption.Encryption
 }
 
-func (g combined) CheckConfirmed(ctx context.Context) error { return g.migrator.CheckConfirmed(ctx) }
-
-func (g combined) MayBeNew() error { return g.migrator.MayBeNew() }
-
 func (g combined) MayLeave(ctx context.Context, unreachable, interrupted []string) error {
 	return g.migrator.MayLeave(ctx, unreachable, interrupted)
 }
@@ -93,12 +89,6 @@ type dedicated struct {
 	rolling.Dedicated
 	listeners encryption.Encryption
 }
-
-// CheckConfirmed returns nil, because only a migration needs confirmation.
-func (dedicated) CheckConfirmed(context.Context) error { return nil }
-
-// MayBeNew returns nil, because only a migration needs an existing cluster.
-func (dedicated) MayBeNew() error { return nil }
 
 func (g dedicated) Steps(ctx context.Context) ([]fleet.Step, error) { return g.listeners.Steps(ctx) }
 

@@ -2,23 +2,21 @@ package policy
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"weir/provision/broker"
-	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/admins"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/recovery"
+	"weir/provision/kafka/remedy"
 	"weir/provision/kafka/rolling"
 	"weir/provision/kafka/storage"
 	"weir/provision/machine"
 	"weir/provision/parallel"
-	"weir/provision/remote"
 )
 
 func usesOnlyKRaft(s kafka.Spec) bool { return s.Mode == kafka.KRaft && len(s.ZooKeeper) == 0 }
@@ -30,7 +28,7 @@ func (c Change) checkQuorumSurvives(ctx context.Context, roll rolling.Roll) erro
 	if len(c.Previous) == 0 || slices.ContainsFunc(c.previousSpecs(), func(s kafka.Spec) bool { return !usesOnlyKRaft(s) }) {
 		return nil
 	}
-	var controllers []storage.MetadataDir
+	var controllers []storage.Observation
 	var oldest kafka.Spec
 	for i, was := range c.previousSpecs() {
 		oldest, controllers = was, c.inspectNodes(ctx, roll, was, true)
@@ -50,21 +48,21 @@ func (c Change) checkQuorumSurvives(ctx context.Context, roll rolling.Roll) erro
 			return c.checkFinishesRecovery(oldest, d.Machine)
 		}
 	}
-	if !slices.ContainsFunc(all, func(d storage.MetadataDir) bool { return d.Formatted && d.Records }) {
+	if !slices.ContainsFunc(all, func(d storage.Observation) bool { return d.Formatted && d.Records }) {
 		return nil // the gates distinguish a new cluster from one without any metadata
 	}
 	if hasLeader(ctx, roll) == nil { // the quorum has been recovered without the lost machines
 		return c.checkKeepsMetadata(controllers)
 	}
 	lost := withoutMetadata(controllers)
-	unreachable := slices.DeleteFunc(controllers, func(d storage.MetadataDir) bool { return !d.Unreachable })
-	return hint.Wrap(fmt.Errorf("the quorum is lost: %d of %d controllers are unreachable or have no metadata (%s)", len(lost), len(controllers), strings.Join(lost, ", ")),
-		"%s", storage.UnreachableQuorumHint(withoutMetadata(unreachable), withoutMetadata(all)))
+	unreachable := slices.DeleteFunc(controllers, func(d storage.Observation) bool { return !d.Unreachable })
+	next := remedy.Remedy{Action: remedy.RecoverQuorum, Machines: withoutMetadata(all), Unreachable: withoutMetadata(unreachable)}
+	return next.Wrap(fmt.Errorf("the quorum is lost: %d of %d controllers are unreachable or have no metadata (%s)", len(lost), len(controllers), strings.Join(lost, ", ")))
 }
 
 // checkMajority refuses a change if the quorum is down and a missing controller prevents a majority. That happens if the quorum
 // has fewer voters than declared controllers, or needs a dedicated controller that the change removes and would not start.
-func (c Change) checkMajority(ctx context.Context, roll rolling.Roll, controllers []storage.MetadataDir) error {
+func (c Change) checkMajority(ctx context.Context, roll rolling.Roll, controllers []storage.Observation) error {
 	down := hasLeader(ctx, roll)
 	if down == nil {
 		return nil
@@ -72,7 +70,7 @@ func (c Change) checkMajority(ctx context.Context, roll rolling.Roll, controller
 	if err := c.nodes().CheckVoters(ctx); err != nil {
 		return err
 	}
-	staying := slices.DeleteFunc(slices.Clone(controllers), func(d storage.MetadataDir) bool {
+	staying := slices.DeleteFunc(slices.Clone(controllers), func(d storage.Observation) bool {
 		_, stays := c.Hosts[d.Machine]
 		return !stays || !d.Records
 	})
@@ -83,7 +81,7 @@ func (c Change) checkMajority(ctx context.Context, roll rolling.Roll, controller
 		}
 	}
 	if c.Spec.HasDedicated() && len(withoutMetadata(controllers)) > 0 && 2*len(staying) <= len(possible) {
-		return rolling.NeedsQuorum(fmt.Errorf("cannot remove a controller without an active controller, because another one has no metadata: %w", down))
+		return remedy.For(remedy.StartNodes).Wrap(fmt.Errorf("cannot remove a controller without an active controller, because another one has no metadata: %w", down))
 	}
 	return nil
 }
@@ -104,26 +102,24 @@ func (c Change) checkFinishesRecovery(was kafka.Spec, restoredOn string) error {
 	if slices.EqualFunc(was.Brokers, c.Spec.Brokers, sameMachine) && c.Spec.HasDedicated() && !switchesListeners(c.Spec, was) {
 		return nil
 	}
-	return hint.Wrap(fmt.Errorf("cannot change the brokers, roles or listeners until the controller that a quorum recovery restored on %s has started", restoredOn), revertFirst)
+	return remedy.For(remedy.Revert).Wrap(fmt.Errorf("cannot change the brokers, roles or listeners until the controller that a quorum recovery restored on %s has started", restoredOn))
 }
 
 // checkKeepsMetadata refuses to remove the last controllers that have the metadata before the lost ones are rebuilt.
-func (c Change) checkKeepsMetadata(controllers []storage.MetadataDir) error {
-	holders := slices.DeleteFunc(slices.Clone(controllers), func(d storage.MetadataDir) bool { return !d.Records })
-	if len(holders) == 0 || slices.ContainsFunc(holders, func(d storage.MetadataDir) bool { _, stays := c.Hosts[d.Machine]; return stays }) {
+func (c Change) checkKeepsMetadata(controllers []storage.Observation) error {
+	holders := slices.DeleteFunc(slices.Clone(controllers), func(d storage.Observation) bool { return !d.Records })
+	if len(holders) == 0 || slices.ContainsFunc(holders, func(d storage.Observation) bool { _, stays := c.Hosts[d.Machine]; return stays }) {
 		return nil
 	}
-	return hint.Wrap(fmt.Errorf("cannot remove machine %s until the other controllers have the cluster metadata", holders[0].Machine), revertFirst)
+	return remedy.For(remedy.Revert).Wrap(fmt.Errorf("cannot remove machine %s until the other controllers have the cluster metadata", holders[0].Machine))
 }
-
-const revertFirst = "revert this change, run `ops up`, then apply it again"
 
 func switchesListeners(now, was kafka.Spec) bool {
 	return (now.TLS == nil) != (was.TLS == nil) || (now.Security == nil) != (was.Security == nil)
 }
 
 // withoutMetadata returns the sorted machines of the directories that have no metadata log.
-func withoutMetadata(dirs []storage.MetadataDir) (machines []string) {
+func withoutMetadata(dirs []storage.Observation) (machines []string) {
 	for _, d := range dirs {
 		if !d.Records {
 			machines = append(machines, d.Machine)
@@ -135,7 +131,7 @@ func withoutMetadata(dirs []storage.MetadataDir) (machines []string) {
 // inspectNodes returns the metadata directories of a previous declaration's controllers, or of its other nodes. A
 // machine that cannot be inspected is assumed to have its metadata, unless the change cannot wait for it to return:
 // because it removes the machine, or switches the listeners.
-func (c Change) inspectNodes(ctx context.Context, roll rolling.Roll, was kafka.Spec, controllers bool) []storage.MetadataDir {
+func (c Change) inspectNodes(ctx context.Context, roll rolling.Roll, was kafka.Spec, controllers bool) []storage.Observation {
 	type node struct {
 		machine   string
 		id        int32
@@ -152,15 +148,15 @@ func (c Change) inspectNodes(ctx context.Context, roll rolling.Roll, was kafka.S
 			nodes = append(nodes, node{q.Machine, q.ID, true})
 		}
 	}
-	return parallel.Map(nodes, func(n node) storage.MetadataDir {
+	return parallel.Map(nodes, func(n node) storage.Observation {
 		_, stays := c.Hosts[n.machine]
 		disk := storage.BrokerDisk(roll.Disks[n.machine].Machine, was.ConfigFile(), was.LogDirs(n.machine))
 		if n.dedicated {
 			disk = storage.ControllerDisk(was, disk.Machine)
 		}
-		dir, err := disk.Metadata(ctx, n.id)
-		if _, unreachable := errors.AsType[*remote.ConnectError](err); err != nil {
-			return storage.MetadataDir{Machine: n.machine, Unreachable: unreachable, Records: !unreachable || stays && !switchesListeners(c.Spec, was)}
+		dir, err := disk.Observe(ctx, n.id)
+		if err != nil {
+			dir.Records = !dir.Unreachable || stays && !switchesListeners(c.Spec, was)
 		}
 		return dir
 	})

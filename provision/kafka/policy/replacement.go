@@ -167,7 +167,7 @@ func (c Change) markNeverCreated(ctx context.Context, leaving map[string]rolling
 	for _, name := range slices.Sorted(maps.Keys(leaving)) {
 		_, applied := c.Previous[len(c.Previous)-1].Hosts[name]
 		if l := leaving[name]; !applied && !l.Replaced && usesOnlyKRaft(c.Spec) {
-			dir, err := disk(name).Metadata(ctx, l.ID)
+			dir, err := disk(name).Observe(ctx, l.ID)
 			l.NeverCreated = err == nil && !dir.Formatted && !dir.Installed
 			leaving[name] = l
 		}

@@ -9,6 +9,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/admins"
 	"weir/provision/kafka/recovery"
+	"weir/provision/kafka/remedy"
 	"weir/provision/kafka/roles"
 	"weir/provision/kafka/rolling"
 	"weir/provision/machine"
@@ -90,7 +91,7 @@ func (s *Startup) Run(ctx context.Context) error {
 		}
 		err := rollout.Await(ctx, timeout.Scaled(ctx, progress.StallTimeout), func(ctx context.Context) error { return s.checkServing(ctx, nodes) }, nil)
 		if err != nil {
-			return rolling.NeedsQuorum(fmt.Errorf("waiting for the nodes that were stopped: %w", err))
+			return remedy.For(remedy.StartNodes).Wrap(fmt.Errorf("waiting for the nodes that were stopped: %w", err))
 		}
 		return nil
 	})

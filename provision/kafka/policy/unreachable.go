@@ -53,12 +53,6 @@ func skip(roll rolling.Roll, unreachable []string, deferred map[string]error) fl
 // skipping is the guard for the machines that remain after [deferUnsafe].
 type skipping struct{ rolling.Partial }
 
-// CheckConfirmed returns nil, because the guard for the whole change has already checked it.
-func (skipping) CheckConfirmed(context.Context) error { return nil }
-
-// MayBeNew returns nil, because machines are skipped only in an existing cluster.
-func (skipping) MayBeNew() error { return nil }
-
 // Steps returns no steps, because a change with several steps defers every machine.
 func (skipping) Steps(context.Context) ([]fleet.Step, error) { return nil, nil }
 

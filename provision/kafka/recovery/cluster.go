@@ -25,6 +25,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/procedure"
+	"weir/provision/kafka/remedy"
 	"weir/provision/kafka/storage"
 	"weir/provision/parallel"
 	"weir/provision/remote"
@@ -82,7 +83,7 @@ func New(c inventory.Cluster, on func(machine string) remote.Runner, dialer remo
 	k := c.Kafka
 	if k == nil || kafka.Mode(k.Mode) != kafka.KRaft {
 		return Cluster{}, hint.Wrap(errors.New("quorum recovery is supported only for KRaft clusters without ZooKeeper"),
-			"see %s", storage.RecoveryManual)
+			"see %s", remedy.RecoveryManual)
 	}
 	if c.ZooKeeper != nil {
 		if err := procedure.Check(procedure.DualWrite, procedure.Recovery); err != nil {
@@ -128,7 +129,7 @@ func Declared(d kafka.Declaration, machines remote.Machines) Cluster {
 func checkVersion(version string) error {
 	if v, _ := kafka.LookUp(version); !kafka.RecoverQuorum.SupportedBy(v) {
 		return hint.Wrap(fmt.Errorf("quorum recovery supports Kafka %s, not %s", kafka.RecoverQuorum.Versions(), remote.Plain(version)),
-			"see %s", storage.RecoveryManual)
+			"see %s", remedy.RecoveryManual)
 	}
 	return nil
 }

@@ -8,7 +8,8 @@ import (
 	"strings"
 
 	"weir/provision/hint"
-	"weir/provision/kafka/storage"
+	"weir/provision/kafka/quorum"
+	"weir/provision/kafka/remedy"
 	"weir/provision/parallel"
 	"weir/provision/phrase"
 	"weir/provision/remote"
@@ -23,7 +24,7 @@ func (c Cluster) Diagnose(ctx context.Context) (problem, fix string) {
 	}
 	for _, n := range nodes {
 		if n.dir.Recovering != "" {
-			return "a quorum recovery has not finished", "resume it with `" + storage.RecoverCommand(strings.Fields(n.dir.Recovering)) + "`"
+			return "a quorum recovery has not finished", "resume it with `" + remedy.RecoverCommand(strings.Fields(n.dir.Recovering)) + "`"
 		}
 	}
 	p := &Plan{cluster: c, Nodes: nodes}
@@ -38,7 +39,7 @@ func (c Cluster) Diagnose(ctx context.Context) (problem, fix string) {
 	lost, controllers := filter(missing, isController), filter(p.Nodes, isController)
 	if !p.changing && 2*len(lost) >= len(controllers) {
 		return fmt.Sprintf("the quorum is lost: %d of %d controllers are unreachable or have no metadata (%s)", len(lost), len(controllers), strings.Join(machinesOf(lost), ", ")),
-			lostQuorumHint(missing)
+			recoverWithout(missing).String()
 	}
 	return c.diagnoseVoters(ctx, nodes, missing)
 }
@@ -63,29 +64,32 @@ func (c Cluster) CheckVoters(ctx context.Context) error {
 func (c Cluster) diagnoseVoters(ctx context.Context, nodes, missing []*NodeState) (problem, fix string) {
 	successors, err := Cluster{nodes: c.successors, home: c.home}.inspect(ctx)
 	nodes = slices.Concat(nodes, successors)
-	holders := filter(nodes, (*NodeState).HasMetadata)
-	readable := filter(holders, (*NodeState).Installed)
+	readable := filter(nodes, func(n *NodeState) bool { return n.HasMetadata() && n.Installed() })
 	if err != nil || len(missing) == 0 || len(readable) == 0 || c.readLogs(ctx, readable) != nil {
 		return "", ""
 	}
-	voters := slices.MaxFunc(readable, compareSources).Log.voters
-	var lost []string
-	for _, v := range voters {
-		i := slices.IndexFunc(nodes, func(n *NodeState) bool { return n.ID == v.ID })
-		if i >= 0 && !slices.ContainsFunc(holders, func(n *NodeState) bool { return v == voterKey{n.ID, n.dir.Directory} }) {
-			lost = append(lost, nodes[i].Machine)
-		}
+	var s quorum.State
+	for _, v := range slices.MaxFunc(readable, compareSources).Log.voters {
+		s.Voters = append(s.Voters, quorum.Replica{ID: v.ID, Directory: v.Directory})
 	}
-	if len(lost) == 0 || 2*len(lost) < len(voters) {
+	for _, n := range nodes {
+		node := quorum.Node{ID: n.ID, Machine: n.Machine}
+		if n.HasMetadata() {
+			node.Directory = n.dir.Directory
+		}
+		s.Nodes = append(s.Nodes, node)
+	}
+	lost := s.Lost()
+	if len(lost) == 0 {
 		return "", ""
 	}
-	return fmt.Sprintf("the quorum is lost: it has %s, and no majority without %s", phrase.Count(len(voters), "voter"), phrase.List(lost)),
-		lostQuorumHint(missing)
+	return fmt.Sprintf("the quorum is lost: it has %s, and no majority without %s", phrase.Count(len(s.Voters), "voter"), phrase.List(lost)),
+		recoverWithout(missing).String()
 }
 
-func lostQuorumHint(missing []*NodeState) string {
+func recoverWithout(missing []*NodeState) remedy.Remedy {
 	unreachable := filter(missing, func(n *NodeState) bool { return n.Unreachable != nil })
-	return storage.UnreachableQuorumHint(machinesOf(unreachable), machinesOf(missing))
+	return remedy.Remedy{Action: remedy.RecoverQuorum, Machines: machinesOf(missing), Unreachable: machinesOf(unreachable)}
 }
 
 func hasNoMetadata(n *NodeState) bool { return !n.HasMetadata() }
@@ -102,7 +106,7 @@ func (c Cluster) ResumeCommand(ctx context.Context) string {
 		return strings.Fields(string(res.Stdout))
 	}) {
 		if len(lost) > 0 {
-			return storage.RecoverCommand(lost)
+			return remedy.RecoverCommand(lost)
 		}
 	}
 	return ""

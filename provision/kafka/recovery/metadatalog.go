@@ -14,6 +14,7 @@ import (
 
 	"weir/provision/hint"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/storage"
 	"weir/provision/parallel"
 	"weir/provision/remote"
 )
@@ -69,7 +70,7 @@ func (c Cluster) readLogs(ctx context.Context, nodes []*NodeState) error {
 
 // readLog decodes the node's latest snapshot and the segments that follow it.
 func (c Cluster) readLog(ctx context.Context, n *NodeState) (MetadataLog, error) {
-	d := newDecoder(n.installation)
+	d := newDecoder(n.dir.Log)
 	var decodeErr error
 	_, err := n.disk.Machine.Run(ctx, remote.Script{
 		Step: "read the metadata log", Root: true, Limit: maxDumpBytes,
@@ -89,7 +90,7 @@ func (c Cluster) readLog(ctx context.Context, n *NodeState) (MetadataLog, error)
 // decoder replays the output of dumpScript.
 type decoder struct {
 	files    []string
-	snapshot logFile
+	snapshot storage.LogFile
 	// active is the name of the newest segment, and current is the file that is being decoded.
 	active, current string
 
@@ -104,16 +105,16 @@ type partitionKey struct {
 	id      int32
 }
 
-func newDecoder(in installation) *decoder {
-	d := &decoder{active: in.activeSegment().name, topics: map[string]string{}, partitions: map[partitionKey]*cluster.Partition{}}
-	if len(in.snapshots) > 0 {
-		d.snapshot = in.snapshots[len(in.snapshots)-1]
-		d.files = append(d.files, d.snapshot.name)
-		d.log.Epoch, d.log.EndOffset = d.snapshot.epoch, d.snapshot.offset
+func newDecoder(in storage.LogFiles) *decoder {
+	d := &decoder{active: in.ActiveSegment().Name, topics: map[string]string{}, partitions: map[partitionKey]*cluster.Partition{}}
+	if len(in.Snapshots) > 0 {
+		d.snapshot = in.Snapshots[len(in.Snapshots)-1]
+		d.files = append(d.files, d.snapshot.Name)
+		d.log.Epoch, d.log.EndOffset = d.snapshot.Epoch, d.snapshot.Offset
 	}
-	for i, segment := range in.segments {
-		if i == len(in.segments)-1 || in.segments[i+1].offset > d.snapshot.offset {
-			d.files = append(d.files, segment.name)
+	for i, segment := range in.Segments {
+		if i == len(in.Segments)-1 || in.Segments[i+1].Offset > d.snapshot.Offset {
+			d.files = append(d.files, segment.Name)
 		}
 	}
 	return d
@@ -132,7 +133,7 @@ func (d *decoder) decode(line string) error {
 	if cause, ok := strings.CutPrefix(line, "corrupt: "); ok {
 		return errors.New(remote.Plain(cause))
 	}
-	inSnapshot := d.current == d.snapshot.name
+	inSnapshot := d.current == d.snapshot.Name
 	if m := batchLine.FindStringSubmatch(line); m != nil {
 		if inSnapshot {
 			return nil
@@ -145,7 +146,7 @@ func (d *decoder) decode(line string) error {
 	}
 	offset, err := strconv.ParseInt(m[1], 10, 64)
 	switch {
-	case err != nil || !inSnapshot && offset < d.snapshot.offset:
+	case err != nil || !inSnapshot && offset < d.snapshot.Offset:
 		return err
 	case m[2] == "KRaftVoters":
 		return d.setVoters(m[3])

@@ -71,7 +71,7 @@ func TestReadLog(t *testing.T) {
 			}
 			cluster := Cluster{home: dir, nodes: []Node{{Machine: "m1", disk: storage.Disk{Machine: remotetest.Dial(t, remotetest.Start(t, remotetest.Config{Name: "m1"})), Dir: dir}}}}
 			nodes, err := cluster.inspect(t.Context())
-			if err != nil || nodes[0].release != "4.4.0" {
+			if err != nil || nodes[0].dir.Release != "4.4.0" {
 				t.Fatalf("inspect: %+v, %v", nodes[0], err)
 			}
 			log, err := cluster.readLog(t.Context(), nodes[0])

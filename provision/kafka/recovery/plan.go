@@ -13,6 +13,7 @@ import (
 	"weir/provision/broker"
 	"weir/provision/hint"
 	"weir/provision/kafka"
+	"weir/provision/kafka/remedy"
 	"weir/provision/kafka/storage"
 	"weir/provision/properties"
 	"weir/provision/remote"
@@ -140,7 +141,7 @@ func (p *Plan) classify() error {
 	brokers := filter(p.survivors(), isBroker)
 	if len(brokers) == 0 {
 		return hint.Wrap(errors.New("no broker has its data, so there are no records to recover"),
-			"mount the disks, or see %s", storage.RecoveryManual)
+			"mount the disks, or see %s", remedy.RecoveryManual)
 	}
 	for _, n := range p.Nodes {
 		errs = append(errs, n.checkUsable(brokers[0]))
@@ -162,12 +163,12 @@ func (n *NodeState) checkUsable(reference *NodeState) error {
 		return hint.Wrap(fmt.Errorf("the metadata has already been restored to %s, but Kafka is not installed there yet", n),
 			"install and start it with `ops up`")
 	case !n.Installed():
-		return hint.Wrap(fmt.Errorf("%s has metadata, but Kafka is not installed there", n), "see %s", storage.RecoveryManual)
-	case len(storage.Unformatted([]storage.MetadataDir{n.dir})) > 0:
+		return hint.Wrap(fmt.Errorf("%s has metadata, but Kafka is not installed there", n), "see %s", remedy.RecoveryManual)
+	case len(storage.Unformatted([]storage.Observation{n.dir})) > 0:
 		return hint.Wrap(fmt.Errorf("%s would fail to restart because at least one of these log directories is not formatted: %s", n, strings.Join(n.disk.ExtraDirs, ", ")),
 			"mount the missing disk")
 	}
-	return checkVersion(n.release)
+	return checkVersion(n.dir.Release)
 }
 
 // compareSources orders nodes by their logs. A controller wins a tie, because its log need not be copied.
@@ -187,13 +188,13 @@ func compareBool(a, b bool) int {
 
 // readControllerListener finds the listener through which the nodes reach the controllers, and refuses a static quorum.
 func (p *Plan) readControllerListener() error {
-	config, err := properties.Parse(p.Source.config)
+	config, err := properties.Parse(p.Source.dir.Config)
 	if err != nil {
 		return fmt.Errorf("%s: %s: %w", p.Source, p.Source.disk.Config, err)
 	}
 	if config[kafka.VotersKey] != "" || len(p.Source.Log.voters) == 0 {
 		return hint.Wrap(fmt.Errorf("quorum recovery requires a dynamic quorum (%s=1), but this cluster has a static quorum", kafka.KRaftVersion),
-			"see %s", storage.RecoveryManual)
+			"see %s", remedy.RecoveryManual)
 	}
 	first := func(key string) string {
 		value, _, _ := strings.Cut(config[key], ",")
@@ -243,7 +244,7 @@ func (p *Plan) choosePhase(ctx context.Context, live *broker.Quorum) error {
 		for _, n := range filter(controllers, p.isNamed) {
 			if !n.Lost {
 				return hint.Wrap(fmt.Errorf("%s still has its metadata in %s, so it is not lost", n, n.disk.Dir),
-					"omit --lost %s; if the metadata is corrupt, see %s", n.Machine, storage.RecoveryManual)
+					"omit --lost %s; if the metadata is corrupt, see %s", n.Machine, remedy.RecoveryManual)
 			}
 		}
 		if !p.survivorsHaveMajority() {
@@ -281,7 +282,7 @@ func (p *Plan) chooseSeed() error {
 	})
 	if len(candidates) == 0 && slices.ContainsFunc(p.Nodes, func(n *NodeState) bool { return n.Broker && n.Controller }) {
 		return hint.Wrap(errors.New("cannot restore the metadata: every voter is lost, and in combined mode its empty broker would start with it and could erase partitions"),
-			"restore the disk of one voter; see %s", storage.RecoveryManual)
+			"restore the disk of one voter; see %s", remedy.RecoveryManual)
 	}
 	if len(candidates) == 0 {
 		return hint.Wrap(errors.New("cannot restore the metadata: every controller is either unreachable or shares a reinstalled machine with a broker"),
@@ -293,7 +294,7 @@ func (p *Plan) chooseSeed() error {
 	if !p.Seed.Installed() {
 		return nil
 	}
-	return checkVersion(p.Seed.release)
+	return checkVersion(p.Seed.dir.Release)
 }
 
 // CanRejoin returns nil if the recovery can format and start the node. Otherwise the error explains why that is left to

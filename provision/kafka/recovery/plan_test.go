@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"errors"
@@ -41,11 +42,11 @@ func (n fakeNode) runner(name string, id int32, voters []int32) remote.Runner {
 	if !n.uninstalled {
 		config := "controller.listener.names=CONTROLLER\ncontroller.quorum.bootstrap.servers=h:9093\n" + n.config
 		dir = "installed\n"
-		installation = "user kafka /home/kafka\nrelease 4.4.0\nrelease " + n.release + "\nconfig " + base64.StdEncoding.EncodeToString([]byte(config)) + "\n"
+		installation = "user\tkafka\t/home/kafka\nrelease\t" + cmp.Or(n.release, "4.4.0") + "\nconfig\t" + base64.StdEncoding.EncodeToString([]byte(config)) + "\n"
 	}
 	if n.end > 0 {
 		dir += fmt.Sprintf("formatted\t/data\tCLUSTER\t%d\t%s\nrecords\t/data\n", id, directoryOf(id))
-		installation += "file " + segment + " 72\n"
+		installation += "file\t" + segment + "\t72\n"
 	}
 	if n.checkpoint != "" {
 		dir += "recovering\tm2 m3\n"
@@ -65,11 +66,10 @@ func (n fakeNode) runner(name string, id int32, voters []int32) remote.Runner {
 		n.probe = remotetest.Stdout("down\n")
 	}
 	return m.On(remotetest.Step("probe a lost controller"), n.probe).
-		On(remotetest.Step("inspect the Kafka installation"), remotetest.Stdout(installation)).
 		On(remotetest.Step("read the metadata log"), remotetest.Stdout(dump)).
 		On(remotetest.Step("read the recovery checkpoint"), remotetest.Stdout(n.checkpoint)).
 		On(remotetest.Contains("list stays"), remotetest.Stdout(partitions)).
-		On(remotetest.Contains("meta.properties"), remotetest.Stdout(dir))
+		On(remotetest.Step("inspect the node"), remotetest.Stdout(dir+installation))
 }
 
 // fakeNetwork refuses all connections.

@@ -46,8 +46,8 @@ func (r *run) forgetOldVoters(ctx context.Context) error {
 // mayKnowVoters is false for a controller that an interrupted run has just formatted: its bootstrap snapshot, if it has
 // one, names no voters.
 func (r *run) mayKnowVoters(ctx context.Context, n *NodeState) bool {
-	if n.electionEpoch > 0 || len(n.snapshots) == 0 {
-		return n.electionEpoch > 0
+	if n.dir.Log.ElectionEpoch > 0 || len(n.dir.Log.Snapshots) == 0 {
+		return n.dir.Log.ElectionEpoch > 0
 	}
 	log, err := r.cluster.readLog(ctx, n)
 	return err != nil || len(log.voters) > 0
@@ -103,7 +103,7 @@ func (r *run) storageNodes(nodes []*NodeState) storage.Nodes {
 		}
 		all.IDs[n.Machine], all.Disks[n.Machine] = n.ID, n.disk
 		all.Formats[n.Machine] = storage.Format{
-			User: n.user, Tool: tool, InUse: tool, TempDir: tempDir, Properties: n.config,
+			User: n.dir.User, Tool: tool, InUse: tool, TempDir: tempDir, Properties: n.dir.Config,
 			Voter: fmt.Sprintf("%d@%s", n.ID, r.controllerAddress(n)), Listener: r.listener,
 		}
 	}
@@ -113,7 +113,7 @@ func (r *run) storageNodes(nodes []*NodeState) storage.Nodes {
 // format prepares the node's empty directories. A controller gets a new directory id and starts as an observer, so
 // two empty controllers can never elect each other.
 func (r *run) format(ctx context.Context, n *NodeState) error {
-	dirs := []storage.MetadataDir{n.dir}
+	dirs := []storage.Observation{n.dir}
 	if len(storage.Unformatted(dirs)) == 0 {
 		return nil
 	}
@@ -127,7 +127,7 @@ func (r *run) format(ctx context.Context, n *NodeState) error {
 		return err
 	}
 	// A freshly mounted disk belongs to root.
-	text := prelude + fmt.Sprintf("install -d -m 0750 -o %[1]s -g %[1]s -- %s\n", remote.Quote(n.user), remote.QuoteAll(n.disk.Dirs()...))
+	text := prelude + fmt.Sprintf("install -d -m 0750 -o %[1]s -g %[1]s -- %s\n", remote.Quote(n.dir.User), remote.QuoteAll(n.disk.Dirs()...))
 	if _, err := n.disk.Machine.Run(ctx, remote.Script{Step: "create the data directories", Text: text, Root: true}); err != nil {
 		return err
 	}
@@ -138,30 +138,25 @@ func (r *run) format(ctx context.Context, n *NodeState) error {
 	return nil
 }
 
+// gates returns the executor for changes to the votes of these nodes. Each machine may occur only once.
+func (r *run) gates(nodes ...*NodeState) rolling.Roll {
+	all := r.storageNodes(nodes)
+	return rolling.Roll{Admin: r.admin, Mode: rolling.ManagedVoters, Brokers: all.IDs, Disks: all.Disks, Formatting: all.Formatting}
+}
+
 // addVoters adds every running controller to the quorum. That includes survivors other than the seed.
 func (r *run) addVoters(ctx context.Context) error {
 	voters := filter(r.members(), func(n *NodeState) bool { return n.Controller && !r.rolePending(n) && !r.cannotFindLeader(n) })
-	controllers := r.storageNodes(voters)
-	roll := rolling.Roll{Admin: r.admin, Mode: rolling.ManagedVoters, Brokers: controllers.IDs, Disks: controllers.Disks, Formatting: controllers.Formatting}
+	roll := r.gates(voters...)
 	err := r.wait(ctx, "the controllers to become voters", filter(r.rejoining(), isLost), func(ctx context.Context) error {
 		v, err := r.admin.View(ctx)
 		if err != nil {
 			return err
 		}
-		if err := roll.EnsureVoters(ctx, v); err != nil {
-			// Like a broker in startSurvivors, a dedicated controller cannot start with a vote for itself.
-			dedicated := filter(voters, func(n *NodeState) bool { return !n.Broker && !n.Lost })
-			return errors.Join(err, parallel.Each(dedicated, func(n *NodeState) error { return n.disk.ClearOwnVote(ctx, v, n.ID) }))
-		}
-		for _, n := range voters {
-			if !v.Follows(n.ID) {
-				return fmt.Errorf("%s is not a voter yet", n)
-			}
-		}
-		return nil
+		return roll.Reach(ctx, v, roll.AdmitAll(v))
 	})
 	if err == nil {
-		r.Step("cluster", "the quorum has "+phrase.Count(len(controllers.IDs), "voter"))
+		r.Step("cluster", "the quorum has "+phrase.Count(len(voters), "voter"))
 	}
 	return err
 }

@@ -8,14 +8,14 @@ import (
 	"time"
 
 	"weir/provision/hint"
-	"weir/provision/kafka/storage"
+	"weir/provision/kafka/remedy"
 	"weir/provision/parallel"
 	"weir/provision/remote"
 	"weir/provision/timeout"
 )
 
 // returnedManual explains what to do if a lost machine comes back during a recovery.
-const returnedManual = storage.RecoveryManual + "#a-lost-machine-comes-back"
+const returnedManual = remedy.RecoveryManual + "#a-lost-machine-comes-back"
 
 // dialTimeout bounds the attempt to connect to a lost controller.
 const dialTimeout = 5 * time.Second
@@ -51,7 +51,7 @@ func (p *Plan) checkLostAreDown(ctx context.Context) error {
 // checkStillLost returns an error if a lost node has come back since the inspection, for example during the prompt.
 func (p *Plan) checkStillLost(ctx context.Context) error {
 	err := parallel.Each(filter(p.Nodes, func(n *NodeState) bool { return n.Lost && n.Unreachable == nil && !n.replaced }), func(n *NodeState) error {
-		dir, err := n.disk.Metadata(ctx, n.ID)
+		dir, err := n.disk.Observe(ctx, n.ID)
 		if err == nil && dir.Formatted && dir.Records {
 			err = fmt.Errorf("%s has its metadata again, so it is not lost", n)
 		}

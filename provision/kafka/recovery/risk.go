@@ -8,7 +8,7 @@ import (
 
 	"weir/provision/hint"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/storage"
+	"weir/provision/kafka/remedy"
 	"weir/provision/phrase"
 )
 
@@ -78,7 +78,7 @@ func (p *Plan) checkCopies() error {
 		return nil
 	}
 	return hint.Wrap(fmt.Errorf("electing an out-of-sync surviving replica would truncate replicas that may have newer records: %s", phrase.List(copies)),
-		"see %s#a-lost-broker-still-has-partitions", storage.RecoveryManual)
+		"see %s#a-lost-broker-still-has-partitions", remedy.RecoveryManual)
 }
 
 // givenUpTopics returns the topics with a partition that has to start empty. It omits topics for which a lost

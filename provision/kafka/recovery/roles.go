@@ -10,9 +10,8 @@ import (
 	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/storage"
+	"weir/provision/kafka/remedy"
 	"weir/provision/parallel"
-	"weir/provision/properties"
 )
 
 // The inventory describes the last change that finished. Halfway through a change of the controllers, the machines
@@ -59,29 +58,26 @@ func (p *Plan) useSuccessors(ctx context.Context) error {
 
 func (p *Plan) supersedes(next, old *NodeState) bool {
 	switch {
-	case !next.Installed() || next.release == "":
+	case !next.Installed() || next.dir.Release == "":
 		return false
 	case old.replaced:
 		return true
-	case !next.enabled || next.Machine == old.Machine:
+	case !next.dir.Enabled || next.Machine == old.Machine:
 		return false
 	}
 	return next.HasMetadata() || !old.HasMetadata() && p.isNamed(old)
 }
 
 // setting returns a value from the node's properties file, or "" if it has no such file.
-func (n *NodeState) setting(key string) string {
-	config, _ := properties.Parse(n.config) // an unparsable file has no settings
-	return config[key]
-}
+func (n *NodeState) setting(key string) string { return n.dir.Settings()[key] }
 
 // useInstalledRoles gives each broker the roles in its properties file. It removes the nodes that an unfinished change
 // has yet to start or has already uninstalled, and returns them. An unreachable node stays unless the user declared it
 // lost, because it may have become a voter after the last record in the surviving logs.
 func (p *Plan) useInstalledRoles() (absent []*NodeState) {
 	for _, n := range p.Nodes {
-		if roles := n.setting("process.roles"); n.Broker && roles != "" {
-			installed := strings.Contains(roles, kafka.ControllerRole.String())
+		if n.Broker && n.setting("process.roles") != "" {
+			installed := n.dir.HasRole(kafka.ControllerRole)
 			n.promoted = installed && !n.Controller
 			p.changing, n.Controller = p.changing || installed != n.Controller, installed
 		}
@@ -152,7 +148,7 @@ func (p *Plan) checkVotersKnown() error {
 		}
 		if !slices.Contains(idsOf(p.Nodes), v.ID) && !slices.ContainsFunc(p.Nodes, tookVoter) {
 			return hint.Wrap(fmt.Errorf("node %d is a voter and may have newer metadata, but it is not in the stack file", v.ID),
-				"declare it again, as in the change that added it (%s#during-a-role-change)", storage.RecoveryManual)
+				"declare it again, as in the change that added it (%s#during-a-role-change)", remedy.RecoveryManual)
 		}
 	}
 	return nil

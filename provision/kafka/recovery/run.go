@@ -132,7 +132,7 @@ func (r *run) startSurvivors(ctx context.Context) error {
 		for _, n := range filter(nodes, isBroker) {
 			if err := r.admin.PingBroker(ctx, n.ID); err != nil {
 				// A former voter cannot start if it stood for election while the quorum was lost.
-				return errors.Join(err, n.disk.ClearOwnVote(ctx, v, n.ID))
+				return errors.Join(err, r.gates(n).ClearVotes(ctx, v, n.Machine))
 			}
 		}
 		return nil

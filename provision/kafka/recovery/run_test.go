@@ -67,7 +67,7 @@ func localNode(t *testing.T, files ...string) (*run, *NodeState) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	nodes[0].user, nodes[0].Lost = "nobody", !nodes[0].HasMetadata()
+	nodes[0].dir.User, nodes[0].Lost = "nobody", !nodes[0].HasMetadata()
 	return &run{Plan: &Plan{cluster: c, Nodes: nodes}, Options: Options{Step: func(string, string) {}}}, nodes[0]
 }
 

@@ -48,8 +48,8 @@ func (r *run) backUp(ctx context.Context) error {
 // checkUnchanged returns an error if a survivor's log has grown since it was inspected, which takes a leader.
 func (r *run) checkUnchanged(ctx context.Context) error {
 	return parallel.Each(r.survivors(), func(n *NodeState) error {
-		now, err := r.cluster.readInstallation(ctx, n.Node)
-		if err == nil && now.activeSegment() != n.activeSegment() {
+		now, err := r.cluster.observe(ctx, n.Node)
+		if err == nil && now.Log.ActiveSegment() != n.dir.Log.ActiveSegment() {
 			err = fmt.Errorf("the metadata log of %s changed after it was inspected, so the quorum may have a leader again", n)
 		}
 		return err
@@ -63,7 +63,7 @@ const epochGap = 1000
 func (p *Plan) newEpoch() int32 {
 	var highest int32
 	for _, n := range p.survivors() {
-		highest = max(highest, n.Log.Epoch, n.electionEpoch)
+		highest = max(highest, n.Log.Epoch, n.dir.Log.ElectionEpoch)
 	}
 	return highest + epochGap
 }
@@ -127,9 +127,9 @@ sync -f .
 
 // replaceVoters gives the stopped seed the source's log, followed by a VotersRecord that names only the seed.
 func (r *run) replaceVoters(ctx context.Context) error {
-	seed, log, user := r.Seed, metadataLogDir, r.Seed.user
+	seed, log, user := r.Seed, metadataLogDir, r.Seed.dir.User
 	if r.NeedsInstall() {
-		user = r.Source.user
+		user = r.Source.dir.User
 		if err := r.createUser(ctx); err != nil {
 			return err
 		}
@@ -156,7 +156,7 @@ func (r *run) replaceVoters(ctx context.Context) error {
 		checkpointFile, saved = "", ""
 	}
 	identity := fmt.Sprintf("version=1\ncluster.id=%s\nnode.id=%d\ndirectory.id=%s\n", r.Source.dir.Cluster, seed.ID, directory)
-	text := fmt.Sprintf(commitScript, remote.Quote(seed.disk.Dir), remote.Quote(user), log, remote.Quote(r.Source.activeSegment().name), r.Source.Log.validBytes,
+	text := fmt.Sprintf(commitScript, remote.Quote(seed.disk.Dir), remote.Quote(user), log, remote.Quote(r.Source.dir.Log.ActiveSegment().Name), r.Source.Log.validBytes,
 		fmt.Sprintf("%020d.log", end), remote.Quote(base64.StdEncoding.EncodeToString(batch)), remote.Quote(checkpointFile), remote.Quote(identity))
 	if _, err := seed.disk.Machine.Run(ctx, remote.Script{Step: "replace the voter set", Text: text, Root: true, Stdin: strings.NewReader(saved)}); err != nil {
 		return err
@@ -181,13 +181,13 @@ func (r *run) createUser(ctx context.Context) error {
 	on := r.Seed.disk.Machine
 	want := machine.State{
 		Cluster: r.cluster.name, Component: kafka.Component, Machine: r.Seed.Machine,
-		Users: []machine.User{{Name: r.Source.user, Home: r.Source.userHome}},
+		Users: []machine.User{{Name: r.Source.dir.User, Home: r.Source.dir.UserHome}},
 	}
 	is, err := machine.Observe(ctx, on, want)
 	if err != nil {
 		return err
 	}
-	if err := machine.Refuse(r.Seed.Machine, want, is); err != nil || is.Users[r.Source.user] {
+	if err := machine.Refuse(r.Seed.Machine, want, is); err != nil || is.Users[r.Source.dir.User] {
 		return err
 	}
 	return machine.Apply(ctx, on, machine.Diff(r.Seed.Machine, want, is), machine.Stage, nil, nil)

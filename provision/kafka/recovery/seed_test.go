@@ -42,7 +42,7 @@ func TestReplaceVoters(t *testing.T) {
 			}
 			source, seed := nodes[0], nodes[len(nodes)-1]
 			source.Log = MetadataLog{Epoch: 7, EndOffset: 50, validBytes: int64(len("valid"))}
-			seed.user, seed.Lost = me.Username, !seed.HasMetadata()
+			seed.dir.User, seed.Lost = me.Username, !seed.HasMetadata()
 			r := run{
 				Plan:    &Plan{cluster: c, Nodes: nodes, Source: source, Seed: seed, named: []string{"a", "b"}, degraded: []DegradedPartition{{Topic: "t"}}},
 				Options: Options{Step: func(string, string) {}},
@@ -77,11 +77,11 @@ func TestReplaceVoters(t *testing.T) {
 
 			// ops up must refuse until the checkpoint is removed.
 			form := func() error {
-				dir, err := seed.disk.Metadata(t.Context(), seed.ID)
+				dir, err := seed.disk.Observe(t.Context(), seed.ID)
 				if err != nil || dir.Cluster != "CLUSTER" {
 					t.Fatalf("the seed's directory: %+v, %v", dir, err)
 				}
-				_, err = storage.Nodes{}.Form([]storage.MetadataDir{dir})
+				_, err = storage.Nodes{}.Form([]storage.Observation{dir})
 				return err
 			}
 			if err := form(); err == nil || !strings.Contains(err.Error(), "ops quorum recover --lost a --lost b") {

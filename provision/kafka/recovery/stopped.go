@@ -5,7 +5,6 @@ import (
 	_ "embed"
 	"slices"
 
-	"weir/provision/parallel"
 	"weir/provision/remote"
 	"weir/provision/unit"
 )
@@ -21,14 +20,10 @@ func (c Cluster) Stopped(ctx context.Context, departing []string) []Node {
 	}) {
 		return nil
 	}
-	nodes = filter(nodes, func(n *NodeState) bool { return n.enabled && n.HasMetadata() })
 	var stopped []Node
-	for i, inactive := range parallel.Map(nodes, func(n *NodeState) bool {
-		is, err := unit.Inspect(ctx, n.disk.Machine, n.disk.Unit)
-		return err == nil && is.Active == "inactive"
-	}) {
-		if inactive {
-			stopped = append(stopped, nodes[i].Node)
+	for _, n := range nodes {
+		if n.dir.Enabled && n.HasMetadata() && n.dir.State == "inactive" {
+			stopped = append(stopped, n.Node)
 		}
 	}
 	return stopped

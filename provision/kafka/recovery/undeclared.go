@@ -60,7 +60,7 @@ func (c Cluster) enabledNodes(ctx context.Context, k *inventory.Kafka, m Undecla
 		{Machine: m.Runner, Config: defaults.ControllerFile(), Unit: kafka.ControllerUnit},
 	} {
 		n := NodeState{Node: Node{Machine: m.Name, ID: unknownID, disk: disk}}
-		if n.installation, err = c.readInstallation(ctx, n.Node); err == nil && n.enabled {
+		if n.dir, err = c.observe(ctx, n.Node); err == nil && n.dir.Enabled {
 			err = n.readSettings(k.Port)
 			nodes = append(nodes, n.Node)
 		}
@@ -81,9 +81,9 @@ func (n *NodeState) readSettings(brokerPort int) error {
 		return hint.Wrap(fmt.Errorf("%s is not in the stack file, and its %s is invalid: %w", n.Machine, n.disk.Config, err),
 			"run this on the machine as root: systemctl disable --now %s", n.disk.Unit)
 	}
-	roles, dirs := n.setting("process.roles"), strings.Split(n.setting("log.dirs"), ",")
+	dirs := strings.Split(n.setting("log.dirs"), ",")
 	n.ID, n.host, n.brokerAddress = int32(id), host, address.WithPort(host, brokerPort)
-	n.Broker, n.Controller = strings.Contains(roles, kafka.BrokerRole.String()), strings.Contains(roles, kafka.ControllerRole.String())
+	n.Broker, n.Controller = n.dir.HasRole(kafka.BrokerRole), n.dir.HasRole(kafka.ControllerRole)
 	n.disk.Dir, n.disk.ExtraDirs = dirs[0], dirs[1:]
 	return nil
 }
@@ -104,5 +104,5 @@ func (p *Plan) findUnused(ctx context.Context) error {
 // Obsolete returns the nodes that the recovery stops and does not start again, because they were removed or share their ID
 // with another node.
 func (p *Plan) Obsolete() []*NodeState {
-	return filter(p.unused, func(n *NodeState) bool { return n.enabled })
+	return filter(p.unused, func(n *NodeState) bool { return n.dir.Enabled })
 }

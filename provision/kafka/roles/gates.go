@@ -5,9 +5,8 @@ import (
 	"errors"
 	"slices"
 
-	"weir/provision/broker"
 	"weir/provision/kafka"
-	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/quorum"
 	"weir/provision/kafka/rolling"
 	"weir/provision/kafka/storage"
 	"weir/provision/machine"
@@ -16,7 +15,7 @@ import (
 )
 
 // gates holds the brokers' health gates for a step in which the voters are not the declared ones. They never
-// change the quorum automatically: a broker that became a voter before it has the controller role would exit.
+// add a voter automatically: a broker that became a voter before it has the controller role would exit.
 type gates struct {
 	rolling.Roll
 	change Change
@@ -28,7 +27,7 @@ func (c Change) newGates() gates {
 
 // Order puts the machines without a broker first, and the quorum leader's machine last.
 func (c Change) Order(ctx context.Context, pending []string) (turns []rollout.Turn, err error) {
-	v, err := c.Roll.Admin.View(ctx)
+	v, s, err := c.describe(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -43,23 +42,20 @@ func (c Change) Order(ctx context.Context, pending []string) (turns []rollout.Tu
 	if len(brokers) == 0 {
 		return turns, nil
 	}
-	for _, r := range v.Quorum.Voters {
-		if id, hasBroker := c.Roll.ID(c.locate(r).machine); hasBroker && r.ID == v.Quorum.Leader {
-			v.Controller = id
-		}
+	if id, hasBroker := c.Roll.ID(s.MachineOf(s.Leader)); hasBroker {
+		v.Controller = id
 	}
 	more, err := c.Roll.OrderBy(v, brokers, "its controller is the quorum leader", nil)
-	return append(turns, c.reformattedFirst(v, more)...), err
+	return append(turns, reformattedFirst(s, more)...), err
 }
 
 // reformattedFirst moves a former controller that has lost its disk to the front. It runs as an observer while its old
 // directory is still a voter, so the quorum cannot spare another one.
-func (c Change) reformattedFirst(v cluster.View, turns []rollout.Turn) []rollout.Turn {
-	for _, former := range c.former(v) {
-		observes := slices.ContainsFunc(v.Quorum.Observers, func(r broker.QuorumReplica) bool { return r.ID == former.ID })
-		i := slices.IndexFunc(turns, func(t rollout.Turn) bool { return t.Machine == former.machine })
-		if i > 0 && !turns[0].First && observes && !cluster.CaughtUp(former.QuorumReplica) {
-			first := rollout.Turn{Machine: former.machine, Why: "its controller has lost its disk", First: true}
+func reformattedFirst(s quorum.State, turns []rollout.Turn) []rollout.Turn {
+	for _, former := range s.Former() {
+		i := slices.IndexFunc(turns, func(t rollout.Turn) bool { return t.Machine == s.MachineOf(former.ID) })
+		if i > 0 && !turns[0].First && s.Reformatted(former) {
+			first := rollout.Turn{Machine: s.MachineOf(former.ID), Why: "its controller has lost its disk", First: true}
 			turns = slices.Concat([]rollout.Turn{first}, turns[:i], turns[i+1:])
 		}
 	}
@@ -83,6 +79,14 @@ func (g gates) MayStart(ctx context.Context, starts []rollout.Start) ([]string, 
 	return g.change.MayStart(ctx, starts)
 }
 
+// Repair also removes the former voters that would block every restart.
+func (g gates) Repair(ctx context.Context) error {
+	if err := g.Roll.Repair(ctx); err != nil {
+		return err
+	}
+	return g.change.execute(ctx, quorum.Goal{Remove: quorum.LaggingFormer})
+}
+
 // Joined checks only the partitions, because new broker-only nodes start in the last step.
 func (g gates) Joined(ctx context.Context) error {
 	v, err := g.Admin.View(ctx)
@@ -97,14 +101,15 @@ func (g gates) Healthy(ctx context.Context) error { return g.Joined(ctx) }
 // refreshGates holds the health gates for restarting brokers with other bootstrap controllers.
 type refreshGates struct {
 	gates
-	bootstrap map[string][]string
+	// spec declares the bootstrap controllers.
+	spec kafka.Spec
 }
 
 // Release rewrites only the broker's bootstrap controllers. The declared state would also change its roles, or stop a
 // controller on its machine, both of which must wait until they have left the quorum.
 func (g refreshGates) Release(ctx context.Context, name string) error {
 	disk := g.Disks[name]
-	err := disk.SetBootstrapControllers(ctx, g.bootstrap[name])
+	err := disk.SetBootstrapControllers(ctx, g.spec.BootstrapControllers(g.spec.BrokerNode(kafka.Broker{Machine: name, ID: g.Brokers[name]})))
 	if err == nil && g.change.OnEvent != nil {
 		g.change.OnEvent(machine.Event{Machine: name, Step: machine.Step{
 			Phase: machine.Switch, Action: machine.Change, Kind: "file", Target: disk.Config, Detail: kafka.BootstrapControllersKey,
@@ -121,18 +126,18 @@ type admitGates struct {
 	machines []string
 	// voters holds the gates of the declared controllers, which query the quorum through the brokers.
 	voters rolling.Controllers
-	// nodes describes the directories of the brokers and, if there are any, of the dedicated controllers.
-	nodes []storage.Nodes
+	// nodes holds the gates that format the brokers and, if there are any, the dedicated controllers.
+	nodes []rolling.Roll
 }
 
 func (c Change) newAdmitGates(cluster string, machines []string) admitGates {
 	brokers := c.Roll
 	brokers.Mode, brokers.Formats = rolling.ManagedVoters, storage.BrokerFormats(c.Spec)
-	voters, nodes := brokers, []storage.Nodes{brokers.Nodes()}
+	voters, nodes := brokers, []rolling.Roll{brokers}
 	if c.Spec.HasDedicated() {
 		voters = rolling.ControllerGates(c.Spec, c.Roll)
 		voters.Admin = c.Roll.Admin
-		nodes = append(nodes, voters.Nodes())
+		nodes = append(nodes, voters)
 	}
 	return admitGates{c.newGates(), cluster, machines, rolling.NewControllers(voters), nodes}
 }
@@ -146,23 +151,6 @@ func (g admitGates) Prepare(ctx context.Context, machines []string) error {
 		}
 	}
 	return g.ClearLeftovers(ctx, machines...)
-}
-
-// Repair removes former dedicated controllers that lag, because they count toward the majority that a swap needs.
-func (g admitGates) Repair(ctx context.Context) error {
-	if err := g.gates.Repair(ctx); err != nil {
-		return err
-	}
-	v, err := g.Admin.View(ctx)
-	if err != nil {
-		return err
-	}
-	for _, former := range g.change.former(v) {
-		if !former.isBroker && !cluster.CaughtUp(former.QuorumReplica) {
-			return g.change.remove(ctx, v, former)
-		}
-	}
-	return nil
 }
 
 // CanStop checks the machine's broker, and its dedicated controller if that is already a voter.
@@ -180,26 +168,20 @@ func (g admitGates) CanStop(ctx context.Context, machine string) error {
 	return block.Err()
 }
 
-// Release formats the new controller's directory, and removes the machine's former controller from the quorum. It
-// returns once a leader confirms that, because a broker's controlled shutdown needs one.
+// Release formats the new controller's directory, removes the machine's former controller from the quorum, and clears its
+// broker's vote. It returns once a leader confirms that, because a broker's controlled shutdown needs one.
 func (g admitGates) Release(ctx context.Context, machine string) error {
 	if err := g.Prepare(ctx, []string{machine}); err != nil {
 		return err
 	}
-	for {
-		v, err := g.Admin.View(ctx)
-		if err != nil {
-			return err
-		}
-		former := g.change.former(v)
-		i := slices.IndexFunc(former, func(v voter) bool { return v.machine == machine })
-		if i < 0 {
-			return g.change.clearOwnVotes(ctx, v, machine)
-		}
-		if err := g.change.remove(ctx, v, former[i]); err != nil {
-			return err
-		}
+	v, s, err := g.change.describe(ctx)
+	if err != nil {
+		return err
 	}
+	for i, n := range s.Nodes {
+		s.Nodes[i].OwnVote = n.Broker && n.Machine == machine
+	}
+	return g.Execute(ctx, v, s, quorum.Goal{Release: s.FormerOn(machine), Remove: quorum.LaggingFormer})
 }
 
 // CheckRejoined checks the machine's broker, if it has one.
@@ -217,18 +199,34 @@ func (g admitGates) Admit(ctx context.Context, machine string) error {
 
 // Healthy also admits the controllers that started without a restart, or in an earlier run.
 func (g admitGates) Healthy(ctx context.Context) error {
-	var errs []error
-	for _, machine := range g.machines {
-		errs = append(errs, g.Admit(ctx, machine))
-	}
-	if err := errors.Join(errs...); err != nil {
+	if err := g.admitAll(ctx); err != nil {
 		return err
 	}
 	return g.gates.Healthy(ctx)
 }
 
+func (g admitGates) admitAll(ctx context.Context) error {
+	var errs []error
+	for _, machine := range g.machines {
+		errs = append(errs, g.Admit(ctx, machine))
+	}
+	return errors.Join(errs...)
+}
+
 // restoreGates holds the health gates for a step that starts stopped brokers with their declared roles.
-type restoreGates struct{ admitGates }
+type restoreGates struct {
+	admitGates
+	// partial is true if other brokers stay down until the next step.
+	partial bool
+}
+
+// Healthy does not wait for the replicas of the brokers that stay down.
+func (g restoreGates) Healthy(ctx context.Context) error {
+	if g.partial {
+		return g.admitAll(ctx)
+	}
+	return g.admitGates.Healthy(ctx)
+}
 
 // Prepare first removes the machines' former controllers from the quorum, because a voter exits without that role.
 func (g restoreGates) Prepare(ctx context.Context, machines []string) error {

@@ -2,82 +2,129 @@ package roles
 
 import (
 	"context"
-	"fmt"
+	"errors"
 	"maps"
+	"net"
 	"slices"
-	"strconv"
 	"strings"
 
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/quorum"
+	"weir/provision/kafka/rolling"
+	"weir/provision/kafka/storage"
 	"weir/provision/parallel"
-	"weir/provision/remote"
 	"weir/provision/unit"
 )
 
-// installedScript prints the broker's roles, its bootstrap controllers, whether there is a separate controller, and
-// whether the broker has voted for itself, each on one line. It needs the function own_vote.
-const installedScript = `value() { printf '%%s\n' "$(sed -n "s/^$1=//p" %s 2>/dev/null | head -n 1)"; }
-value 'process\.roles'
-value 'controller\.quorum\.bootstrap\.servers'
-if [ -f %s ]; then echo controller; else echo; fi
-if own_vote; then echo voted; else echo; fi
-`
-
-// maxInstalledBytes limits the script's output. It is ample for the longest bootstrap list.
-const maxInstalledBytes = 8 << 10
-
-// installation summarizes the files on the brokers' machines.
-type installation struct {
-	// mismatched lists the machines whose files have other roles than the declared ones.
-	mismatched []string
-	// ownVote lists the machines whose brokers have voted for themselves, and may have left the quorum: they are installed or
-	// declared as brokers only, or a role change is unfinished.
-	ownVote []string
-	// migrating is true if the cluster uses ZooKeeper, or a broker still knows the temporary controllers of a migration.
-	migrating bool
+// declaration returns the declared nodes and their history, without any facts.
+func (c Change) declaration() quorum.State {
+	s := quorum.State{Static: c.Spec.StaticQuorum(), History: quorum.History{Departures: c.Roll.Departures()}}
+	for _, n := range c.Spec.Nodes() {
+		s.Nodes = append(s.Nodes, quorum.Node{ID: n.ID, Machine: n.Machine, Broker: n.IsBroker(), Controller: n.IsController(), Address: c.Spec.ControllerAddress(n.Address)})
+	}
+	for _, was := range c.Previous {
+		s.History.Switched = s.History.Switched || was.HasDedicated() != c.Spec.HasDedicated()
+		s.History.RemovedController = s.History.RemovedController || slices.ContainsFunc(was.Controllers, func(before kafka.Controller) bool {
+			return !hasController(c.Spec, before.ID)
+		})
+	}
+	return s
 }
 
-// inspect reads the roles from the files of all brokers that are not absent. For a machine that does not respond, it
-// asks the quorum instead, because a voter must not be restarted as a broker only.
-func (c Change) inspect(ctx context.Context, absent []string) (found installation) {
-	if c.Spec.Phase() != kafka.InKRaft && !c.Spec.HasDedicated() {
-		return installation{migrating: true}
+func hasController(s kafka.Spec, id int32) bool {
+	return slices.ContainsFunc(s.Controllers, func(c kafka.Controller) bool { return c.ID == id })
+}
+
+// described adds the quorum in v to a state. It locates the undeclared voters by their earlier declarations, or else by their
+// addresses.
+func (c Change) described(s quorum.State, v cluster.View) quorum.State {
+	s = rolling.Described(s, v)
+	s.History.Machines = map[int32]string{}
+	for i, r := range s.Voters {
+		host, _, err := net.SplitHostPort(r.Address)
+		if s.Voters[i].Address = ""; err == nil {
+			s.Voters[i].Address = c.Spec.ControllerAddress(host)
+		}
+		for _, was := range c.Previous {
+			if j := slices.IndexFunc(was.Controllers, func(before kafka.Controller) bool { return before.ID == r.ID }); j >= 0 {
+				host = was.Controllers[j].Address
+			}
+		}
+		if j := slices.IndexFunc(s.Nodes, func(n quorum.Node) bool { return n.Address == c.Spec.ControllerAddress(host) }); j >= 0 {
+			s.History.Machines[r.ID] = s.Nodes[j].Machine
+		}
 	}
-	brokers := slices.DeleteFunc(slices.Clone(c.Spec.Brokers), func(b kafka.Broker) bool { return slices.Contains(absent, b.Machine) })
-	outputs := parallel.Map(brokers, func(b kafka.Broker) []string {
-		disk := c.Roll.Disks[b.Machine]
-		text := disk.OwnVoteFunction(b.ID) + fmt.Sprintf(installedScript, remote.Quote(disk.Config), remote.Quote(c.Spec.ControllerFile()))
-		res, err := disk.Machine.Run(ctx, remote.Script{Step: "read the node roles", Text: text, Root: true, Limit: maxInstalledBytes})
-		if err != nil {
-			return nil
+	return s
+}
+
+// describe queries the quorum. The state has no other facts.
+func (c Change) describe(ctx context.Context) (cluster.View, quorum.State, error) {
+	v, err := c.Roll.Admin.View(ctx)
+	if err == nil && v.Quorum == nil {
+		err = errors.New("the cluster has no controller quorum")
+	}
+	if err != nil {
+		return v, quorum.State{}, err
+	}
+	return v, c.described(c.declaration(), v), nil
+}
+
+// inspect returns the declaration with the facts in the files of all brokers that are not absent. migrating is true if the
+// cluster uses ZooKeeper, or a broker still knows the temporary controllers of a migration.
+func (c Change) inspect(ctx context.Context, absent []string) (s quorum.State, migrating bool) {
+	if c.Spec.Phase() != kafka.InKRaft && !c.Spec.HasDedicated() {
+		return s, true
+	}
+	s = c.declaration()
+	var brokers, unread []*quorum.Node
+	for i, n := range s.Nodes {
+		if n.Broker && !slices.Contains(absent, n.Machine) {
+			brokers = append(brokers, &s.Nodes[i])
 		}
-		return strings.Split(string(res.Stdout), "\n")
-	})
-	var unread []string
-	for i, lines := range outputs {
-		if lines == nil {
-			unread = append(unread, brokers[i].Machine)
+	}
+	seen, errs := parallel.Try(brokers, func(n *quorum.Node) (storage.Observation, error) { return c.Roll.Disks[n.Machine].Observe(ctx, n.ID) })
+	var combinedMode []*quorum.Node
+	for i, n := range brokers {
+		if errs[i] != nil {
+			unread = append(unread, n)
 		}
-		if len(lines) < 3 || lines[0] == "" { // there is no KRaft broker yet
+		if errs[i] != nil || !seen[i].Installed { // there is no KRaft broker yet
 			continue
 		}
-		combined, bootstrap, separate := strings.Contains(lines[0], kafka.ControllerRole.String()), lines[1], lines[2] != ""
-		declaredVoter := c.Spec.BrokerNode(brokers[i]).IsController()
-		if combined != declaredVoter || separate && !c.Spec.HasDedicated() {
-			found.mismatched = append(found.mismatched, brokers[i].Machine)
+		combined := seen[i].HasRole(kafka.ControllerRole)
+		if n.Mismatched = combined != n.Controller; !n.Mismatched && !c.Spec.HasDedicated() {
+			combinedMode = append(combinedMode, n)
 		}
-		if len(lines) > 3 && lines[3] != "" && (!combined || !declaredVoter || c.switched()) {
-			found.ownVote = append(found.ownVote, brokers[i].Machine)
-		}
-		if c.Spec.ControllerPort != kafka.MigrationPort && strings.Contains(bootstrap+",", ":"+strconv.Itoa(kafka.MigrationPort)+",") {
-			found.migrating = true
+		n.OwnVote = seen[i].OwnVote && (!combined || !n.Controller || s.History.Switched) // otherwise, it has not left the quorum
+		migrating = migrating || c.Spec.ControllerPort != kafka.MigrationPort && seen[i].BootstrapsFromPort(kafka.MigrationPort)
+	}
+	seen, errs = parallel.Try(combinedMode, func(n *quorum.Node) (storage.Observation, error) {
+		return storage.ControllerDisk(c.Spec, c.Roll.Disks[n.Machine].Machine).Observe(ctx, kafka.ControllerID(n.ID))
+	})
+	for i, n := range combinedMode { // their machines must not have a dedicated controller
+		if n.Mismatched = seen[i].Configured; errs[i] != nil {
+			unread = append(unread, n)
 		}
 	}
-	if len(unread) > 0 && len(unread) < len(brokers) && !found.migrating {
-		found.mismatched = append(found.mismatched, c.undeclaredVoters(ctx, unread)...)
+	if len(unread) > 0 && len(unread) < len(brokers) && !migrating {
+		// A voter must not be restarted as a broker only. The health gates stop no broker while the quorum is unknown.
+		_, running, _ := c.describe(ctx)
+		for _, n := range unread {
+			n.Mismatched = len(running.FormerOn(n.Machine)) > 0
+		}
 	}
-	return found
+	return s, migrating
+}
+
+// mismatched returns the machines whose files have other roles than the declared ones.
+func mismatched(s quorum.State) (machines []string) {
+	for _, n := range s.Nodes {
+		if n.Mismatched {
+			machines = append(machines, n.Machine)
+		}
+	}
+	return machines
 }
 
 // changesVersion reports whether the run changes the Kafka version. An upgrade that was reverted before it reached any
@@ -90,59 +137,42 @@ func (c Change) changesVersion(ctx context.Context) bool {
 	if c.Previous[len(c.Previous)-1].Version != c.Spec.Version || c.Spec.Release.Digest == "" {
 		return true
 	}
-	script := remote.Script{Step: "read the installed release", Text: "readlink -- " + remote.Quote(c.Spec.Release.Link()) + " || true", Root: true, Limit: maxInstalledBytes}
 	return slices.Contains(parallel.Map(slices.Collect(maps.Keys(c.Roll.Disks)), func(name string) bool {
-		res, err := c.Roll.Disks[name].Machine.Run(ctx, script)
-		installed := strings.TrimSpace(string(res.Stdout))
+		disk := c.Roll.Disks[name]
+		disk.Home = c.Spec.Release.Link()
+		seen, err := disk.Observe(ctx, c.Roll.Brokers[name])
 		stays := slices.ContainsFunc(c.Spec.Nodes(), func(n kafka.Node) bool { return n.Machine == name })
-		return err != nil && stays || installed != "" && installed != c.Spec.Release.Dir()
+		return err != nil && stays || seen.ReleaseDir != "" && seen.ReleaseDir != c.Spec.Release.Dir()
 	}), true)
 }
 
-// undeclaredVoters returns the given machines on which an undeclared voter runs.
-func (c Change) undeclaredVoters(ctx context.Context, machines []string) (found []string) {
-	view, err := c.Roll.Admin.View(ctx)
-	if err != nil || view.Quorum == nil {
-		return nil // the health gates stop no broker while the quorum is unknown
+// observe adds the facts about the running cluster to a state. A broker on an absent machine counts as stopped, because that
+// machine is created empty.
+func (c Change) observe(ctx context.Context, s quorum.State, absent []string) (cluster.View, quorum.State, error) {
+	v, err := c.Roll.Admin.View(ctx)
+	if err != nil {
+		return v, s, err
 	}
-	for _, v := range c.former(view) {
-		if slices.Contains(machines, v.machine) {
-			found = append(found, v.machine)
-		}
-	}
-	return found
-}
-
-// observation is the state of the running cluster.
-type observation struct {
-	cluster.View
-	// bootstrap holds the bootstrap controllers that each registered broker was started with, by machine.
-	bootstrap map[string][]string
-	// stopped lists the machines of the unregistered brokers that will not register by themselves.
-	stopped []string
-}
-
-// observe queries the cluster. A broker on an absent machine counts as stopped, because that machine is created empty.
-func (c Change) observe(ctx context.Context, absent []string) (obs observation, err error) {
-	if obs.View, err = c.Roll.Admin.View(ctx); err != nil {
-		return obs, err
-	}
-	obs.bootstrap = map[string][]string{}
-	for _, machine := range slices.Sorted(maps.Keys(c.Roll.Brokers)) {
-		id := c.Roll.Brokers[machine]
-		if _, registered := obs.Brokers[id]; !registered {
-			if slices.Contains(absent, machine) || c.brokerStopped(ctx, machine) {
-				obs.stopped = append(obs.stopped, machine)
+	s.Nodes = slices.Clone(s.Nodes)
+	for i := range s.Nodes {
+		n := &s.Nodes[i]
+		_, n.Registered = v.Brokers[n.ID]
+		n.HasReplicas = slices.ContainsFunc(v.Partitions, func(p cluster.Partition) bool { return slices.Contains(p.Replicas, n.ID) })
+		switch {
+		case n.Registered:
+			settings, err := c.Roll.Admin.Settings(ctx, n.ID, kafka.BootstrapControllersKey)
+			if err != nil {
+				return v, s, err
 			}
-			continue
+			n.Bootstrap = strings.Split(strings.ReplaceAll(settings[kafka.BootstrapControllersKey], " ", ""), ",")
+		case n.Broker:
+			n.Stopped = slices.Contains(absent, n.Machine) || c.brokerStopped(ctx, n.Machine)
+		case !v.Votes(n.ID) && slices.ContainsFunc(c.Previous, func(was kafka.Spec) bool { return hasController(was, n.ID) }):
+			is, err := unit.Inspect(ctx, c.Roll.Disks[n.Machine].Machine, kafka.ControllerUnit)
+			n.Runs = err == nil && is.Runs()
 		}
-		settings, err := c.Roll.Admin.Settings(ctx, id, kafka.BootstrapControllersKey)
-		if err != nil {
-			return obs, err
-		}
-		obs.bootstrap[machine] = strings.Split(strings.ReplaceAll(settings[kafka.BootstrapControllersKey], " ", ""), ",")
 	}
-	return obs, nil
+	return v, c.described(s, v), nil
 }
 
 func (c Change) brokerStopped(ctx context.Context, machine string) bool {

@@ -9,7 +9,9 @@ import (
 
 	"weir/provision/broker"
 	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/kafkatest"
+	"weir/provision/kafka/quorum"
 	"weir/provision/kafka/rolling"
 )
 
@@ -56,32 +58,39 @@ func running(s kafka.Spec) model {
 
 func (m model) clone() model { return model{maps.Clone(m.voters), maps.Clone(m.bootstrap)} }
 
-func (m model) observe() observation {
-	obs := observation{bootstrap: m.bootstrap}
-	obs.Quorum = &broker.Quorum{}
+func (m model) observe(c Change) quorum.State {
+	v := cluster.View{Quorum: &broker.Quorum{}}
 	for _, id := range slices.Sorted(maps.Keys(m.voters)) {
-		obs.Quorum.Voters = append(obs.Quorum.Voters, broker.QuorumReplica{ID: id, Address: m.voters[id]})
+		v.Quorum.Voters = append(v.Quorum.Voters, broker.QuorumReplica{ID: id, Address: m.voters[id]})
 	}
-	return obs
+	s := c.described(c.declaration(), v)
+	s.History.Switched = true
+	for i, n := range s.Nodes {
+		s.Nodes[i].Registered, s.Nodes[i].Bootstrap = n.Broker, m.bootstrap[n.Machine]
+	}
+	return s
 }
 
 // advance performs the next action of the change, and reports whether there was one. The two halves of a swap are
 // separate actions, because a run can be killed between them.
 func (m model) advance(c Change) bool {
-	p := c.plan(m.observe())
-	switch {
-	case len(p.join) > 0:
+	s := m.observe(c)
+	switch p := s.Plan(); {
+	case len(p.Join) > 0:
 		for _, declared := range c.Spec.ExpectedVoters() {
-			if declared.Machine == p.join[0] {
+			if declared.Machine == p.Join[0] {
 				m.voters[declared.ID] = c.Spec.ControllerAddress(declared.Address)
 			}
 		}
-	case len(p.refresh) > 0:
-		m.bootstrap[p.refresh[0]] = p.bootstrap[p.refresh[0]]
-	case len(p.swap) > 0:
-		delete(m.voters, p.former[slices.IndexFunc(p.former, func(v voter) bool { return v.machine == p.swap[0] })].ID)
-	case len(p.former) > 0:
-		delete(m.voters, p.former[0].ID)
+	case len(p.Refresh) > 0:
+		m.bootstrap[p.Refresh[0]] = c.Spec.ControllerAddresses()
+		if p.KeepVoters {
+			m.bootstrap[p.Refresh[0]] = slices.AppendSeq(c.Spec.ControllerAddresses(), maps.Values(m.voters))
+		}
+	case len(p.Swap) > 0:
+		delete(m.voters, s.FormerOn(p.Swap[0])[0])
+	case len(p.Retire) > 0:
+		delete(m.voters, p.Retire[0])
 	default:
 		return false
 	}
@@ -128,7 +137,7 @@ func TestPlan_BrokersAlwaysKnowAVoter(t *testing.T) {
 	for was, from := range layouts {
 		for now, to := range layouts {
 			forward, back := changeTo(to), changeTo(from)
-			if p := forward.plan(running(from).observe()); from.HasDedicated() && to.HasDedicated() || len(p.swap) > 0 && p.peak == 1 {
+			if from.HasDedicated() && to.HasDedicated() || running(from).observe(forward).Plan().Refusal.Kind == quorum.Refuse {
 				continue // package rolling handles the former, and the latter is refused
 			}
 			t.Run(was+" to "+now, func(t *testing.T) {
@@ -155,7 +164,8 @@ func TestPlan_Steps(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			change := changeTo(c.to)
 			change.Roll.Admin = kafkatest.RefusingAdmin(t, kafka.Newest)
-			steps, err := change.steps(change.plan(running(c.from).observe()))
+			s := running(c.from).observe(change)
+			steps, err := change.steps(cluster.View{}, s, s.Plan())
 			if err != nil || len(steps) != len(c.want) {
 				t.Fatalf("got %d steps and %v, want %d steps", len(steps), err, len(c.want))
 			}

@@ -1,16 +1,8 @@
 // Package roles changes which nodes of a running KRaft cluster are controllers: from combined mode to dedicated
 // controllers and back, and from one broker to another. No broker is reformatted, and no partition moves.
 //
-// A node that is not a voter finds a new leader only through the controller.quorum.bootstrap.servers that it was
-// started with, and a voter that is restarted as a broker only exits. A change therefore has this order:
-//
-//  1. The new controllers start and become voters.
-//  2. Brokers that know too few of them restart with their addresses.
-//  3. If an old and a new controller need the same port on one machine, they are swapped, one machine at a time.
-//  4. The remaining old controllers leave the quorum.
-//  5. The declared state is applied, which stops the old controllers.
-//
-// The steps are derived from the running cluster, so an interrupted change can be resumed or reverted.
+// It gathers the facts for [quorum.State.Plan], and turns the result into steps of the fleet. The declared state is applied
+// after them, which stops the old controllers.
 //
 // This package is not part of weir's public API.
 package roles
@@ -20,9 +12,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/cenkalti/backoff/v5"
@@ -32,10 +22,11 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/procedure"
+	"weir/provision/kafka/quorum"
+	"weir/provision/kafka/remedy"
 	"weir/provision/kafka/rolling"
 	"weir/provision/machine"
 	"weir/provision/phrase"
-	"weir/provision/progress"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
 )
@@ -60,78 +51,47 @@ const electionTimeout = 30 * time.Second
 // Steps returns the remaining steps before the declared state can be applied. It does not contact the machines in
 // absent. A change that is unsupported results in a *backoff.PermanentError.
 func (c Change) Steps(ctx context.Context, absent []string) ([]fleet.Step, error) {
-	installed := c.inspect(ctx, absent)
-	reassigned := c.differs(installed)
-	if installed.migrating || !reassigned && !c.mayStrand() && len(installed.ownVote) == 0 {
+	s, migrating := c.inspect(ctx, absent)
+	if migrating || !s.NeedsPlan() {
 		return nil, nil
 	}
-	var obs observation
+	var v cluster.View
 	err := rollout.Wait(ctx, timeout.Scaled(ctx, electionTimeout), func(ctx context.Context) (err error) {
-		obs, err = c.observe(ctx, absent)
+		v, s, err = c.observe(ctx, s, absent)
 		return err
 	}, nil)
-	switch {
-	case err != nil && len(installed.mismatched) > 0:
-		return nil, rolling.NeedsQuorum(fmt.Errorf("cannot change the roles on %s without an active controller: %w", phrase.List(installed.mismatched), err))
+	switch machines := mismatched(s); {
+	case err != nil && len(machines) > 0:
+		return nil, remedy.For(remedy.StartNodes).Wrap(fmt.Errorf("cannot change the roles on %s without an active controller: %w", phrase.List(machines), err))
 	case err != nil:
 		return nil, ctx.Err() // no node starts with other roles, so the change may be what repairs the cluster
 	}
-	p, first := c.plan(obs), c.clearVoteSteps(obs.View, installed.ownVote)
-	if p.empty() || !reassigned && (len(p.refresh) == 0 || !c.mayStrand()) {
-		return first, nil
+	p := s.Plan()
+	if !p.Changes || c.changesVersion(ctx) && c.OnlyRepairs(ctx, absent) { // an upgrade restarts every broker with the declared controllers
+		return c.steps(v, s, quorum.Plan{ClearVotes: p.ClearVotes})
 	}
-	if c.changesVersion(ctx) && c.OnlyRepairs(ctx, absent) { // the upgrade restarts every broker with the declared controllers
-		return first, nil
-	}
-	if err := c.check(ctx, p, reassigned); err != nil {
+	if err := c.check(ctx, s, p); err != nil {
 		return nil, err
 	}
-	if !reassigned { // only departing controllers are left, and the last step removes each one just before it stops
-		p.former = nil
-	}
-	if stranded := c.stranded(ctx, obs.View); len(stranded) > 0 {
-		first = append(first, c.stopStep(stranded))
-	}
-	steps, err := c.steps(p)
-	return append(first, steps...), err
+	return c.steps(v, s, p)
 }
 
 // Differs reports whether any node may have other roles than the declared ones, without querying the cluster. It does
 // not contact the machines in absent.
 func (c Change) Differs(ctx context.Context, absent []string) bool {
-	return c.differs(c.inspect(ctx, absent))
+	s, migrating := c.inspect(ctx, absent)
+	return !migrating && s.Reassigns()
 }
 
 // OnlyRepairs reports whether all nodes keep their roles, and every voter that has to leave the quorum is down. It
 // ignores the previous specs, because an update can be killed before it has changed any role.
 func (c Change) OnlyRepairs(ctx context.Context, absent []string) bool {
-	v, err := c.Roll.Admin.View(ctx)
-	return err == nil && len(c.inspect(ctx, absent).mismatched) == 0 && !slices.ContainsFunc(c.former(v), func(f voter) bool { return cluster.CaughtUp(f.QuorumReplica) })
-}
-
-func (c Change) differs(installed installation) bool {
-	return !installed.migrating && (c.switched() || len(installed.mismatched) > 0)
-}
-
-// switched reports whether only one of the declared spec and a previous one has dedicated controllers.
-func (c Change) switched() bool {
-	return slices.ContainsFunc(c.Previous, func(s kafka.Spec) bool { return s.HasDedicated() != c.Spec.HasDedicated() })
-}
-
-// mayStrand reports whether departing nodes could be the only bootstrap controllers that a broker-only node knows.
-// The nodes of a static quorum have no bootstrap controllers, and its voters cannot leave.
-func (c Change) mayStrand() bool {
-	removes := slices.ContainsFunc(slices.Collect(maps.Values(c.Roll.Leaving)), func(l rolling.DepartingBroker) bool { return !l.Replaced })
-	return !c.Spec.StaticQuorum() && (len(c.Spec.BrokerOnly()) > 0 && removes || c.removesControllers())
-}
-
-// removesControllers reports whether a dedicated controller is no longer declared.
-func (c Change) removesControllers() bool {
-	return slices.ContainsFunc(c.Previous, func(was kafka.Spec) bool {
-		return slices.ContainsFunc(was.Controllers, func(before kafka.Controller) bool {
-			return !slices.ContainsFunc(c.Spec.Controllers, func(now kafka.Controller) bool { return now.ID == before.ID })
-		})
-	})
+	_, running, err := c.describe(ctx)
+	if err != nil {
+		return false
+	}
+	installed, _ := c.inspect(ctx, absent)
+	return len(mismatched(installed)) == 0 && !slices.ContainsFunc(running.Former(), func(r quorum.Replica) bool { return r.CaughtUp })
 }
 
 // Kind returns the kind of procedure that the declarations imply.
@@ -150,25 +110,21 @@ func (c Change) checkOthers(ctx context.Context, kind procedure.Kind) (err error
 	return backoff.Permanent(cmp.Or(err, c.Roll.CheckDepartures(kind)))
 }
 
-// check returns an error if the cluster does not support the plan. reassigned is false if all nodes keep their roles.
-func (c Change) check(ctx context.Context, p plan, reassigned bool) error {
-	dedicated := c.Spec.HasDedicated() || slices.ContainsFunc(p.former, func(v voter) bool { return !v.isBroker })
+// check returns an error if the cluster does not support the plan.
+func (c Change) check(ctx context.Context, s quorum.State, p quorum.Plan) error {
+	dedicated := c.Spec.HasDedicated() || slices.ContainsFunc(s.Former(), func(r quorum.Replica) bool { return c.Roll.Machines()[r.ID] == "" })
 	kind := procedure.VoterChange
 	if dedicated {
 		kind = procedure.RoleChange
 	}
-	if err := c.checkOthers(ctx, kind); err != nil {
+	if err := cmp.Or(c.checkOthers(ctx, kind), rolling.StepError(p.Refusal)); err != nil {
 		return err
-	}
-	if len(p.swap) > 0 && p.peak == 1 {
-		return backoff.Permanent(hint.Wrap(fmt.Errorf("cannot replace the only controller with another one on %s, because both need port %d", p.swap[0], c.Spec.ControllerPort),
-			"declare a controller on another machine as well, and run `ops up`; after a quorum recovery, revert this change until the lost nodes are rebuilt"))
 	}
 	operation := kafka.PromoteBroker
 	switch {
-	case !reassigned && len(p.swap) == 0:
+	case !s.Reassigns() && len(p.Swap) == 0:
 		operation = kafka.ChangeVoters
-	case dedicated || len(p.former) > 0:
+	case dedicated || len(s.Former()) > 0:
 		operation = kafka.ChangeRoles
 	}
 	if err := operation.Check(c.Roll.Admin.Version()); err != nil {
@@ -188,68 +144,4 @@ func (c Change) check(ctx context.Context, p plan, reassigned bool) error {
 // CheckReach returns an error if a broker's machine cannot reach the declared controllers.
 func (c Change) CheckReach(ctx context.Context) error {
 	return c.Roll.CheckReach(ctx, c.Spec.ControllerAddresses(), "the KRaft controller listener")
-}
-
-// steps converts a plan to steps.
-func (c Change) steps(p plan) (steps []fleet.Step, err error) {
-	all, err := kafka.States(c.Spec.WithFormerControllers(p.addresses))
-	if err != nil {
-		return nil, err
-	}
-	admit := func(text string, machines []string) fleet.Step {
-		states := map[string]machine.State{}
-		for _, name := range machines {
-			states[name] = all[name]
-		}
-		return fleet.Step{Text: fmt.Sprintf(text, phrase.List(machines)), States: states, Gates: c.newAdmitGates(p.cluster, machines)}
-	}
-	if len(p.restore) > 0 {
-		step := admit("start the brokers on %s with their declared roles", p.restore)
-		step.Gates = restoreGates{c.newAdmitGates(p.cluster, p.restore)}
-		steps = append(steps, step)
-	}
-	if len(p.down) > 0 {
-		steps = append(steps, fleet.Step{Text: "wait for the brokers on " + phrase.List(p.down), Do: c.awaitBrokers})
-	}
-	if len(p.join) > 0 && c.Spec.HasDedicated() {
-		steps = append(steps, admit("start the controllers on %s and add them to the quorum", p.join))
-	} else if len(p.join) > 0 {
-		steps = append(steps, admit("rolling restart: add the controller role to the brokers on %s, and add them to the quorum", p.join))
-	}
-	if len(p.refresh) > 0 {
-		text := "rolling restart: configure the brokers on " + phrase.List(p.refresh) + " with the addresses of the new controllers"
-		if slices.ContainsFunc(p.refresh, func(name string) bool { return slices.Contains(p.join, name) }) {
-			text += ", unless the previous step has restarted them" // as it does if their other settings change too
-		}
-		steps = append(steps, fleet.Step{Text: text, Restart: kafka.Unit, On: p.refresh, Gates: refreshGates{c.newGates(), p.bootstrap}})
-	}
-	if len(p.swap) > 0 {
-		steps = append(steps, admit("rolling restart: on %s, replace the old controller with the new one, which takes over its port; "+
-			"meanwhile the quorum has one voter fewer, and if that leaves two, it tolerates no failure", p.swap))
-	}
-	var ids []string
-	for _, v := range p.former {
-		if !slices.Contains(p.swap, v.machine) && !slices.Contains(p.restore, v.machine) {
-			ids = append(ids, fmt.Sprint(v.ID))
-		}
-	}
-	if len(ids) > 0 {
-		steps = append(steps, fleet.Step{Text: "remove the former controllers from the quorum: node " + strings.Join(ids, ", "), Do: c.retire})
-	}
-	return steps, nil
-}
-
-// awaitBrokers waits for brokers that are still starting. No other broker can restart until they are back.
-func (c Change) awaitBrokers(ctx context.Context) error {
-	return rollout.Await(ctx, timeout.Scaled(ctx, progress.StallTimeout), func(ctx context.Context) error {
-		c.Roll.TrackCatchUp(ctx)
-		obs, err := c.observe(ctx, nil)
-		if err != nil {
-			return err
-		}
-		if down := c.plan(obs).down; len(down) > 0 {
-			return fmt.Errorf("the broker on %s is not registered", down[0])
-		}
-		return nil
-	}, nil)
 }

@@ -9,6 +9,7 @@ import (
 
 	"weir/provision/kafka"
 	"weir/provision/kafka/kafkatest"
+	"weir/provision/kafka/quorum"
 	"weir/provision/kafka/rolling"
 	"weir/provision/kafka/storage"
 	"weir/provision/remote"
@@ -79,6 +80,8 @@ func TestSteps_DemotesVoterWhoseFilesCannotBeRead(t *testing.T) {
 // disconnected is a machine on which every script fails.
 type disconnected struct{ remote.Runner }
 
+func (disconnected) Machine() string { return "m4" }
+
 func (disconnected) Run(context.Context, remote.Script) (remote.Result, error) {
 	return remote.Result{}, io.ErrUnexpectedEOF
 }
@@ -108,15 +111,11 @@ func TestRetire_KeepsAMajority(t *testing.T) {
 	}
 }
 
-func TestRemove_RefusedIfTheOthersCannotCommitIt(t *testing.T) {
+func TestExecute_RefusesRemovalThatTheOthersCannotCommit(t *testing.T) {
 	change := changeTo(layout(2, "", ""))
 	admin, removed := kafkatest.Quorum(t, 3003, 3001, 3002, 3003)
 	change.Roll.Admin = admin
-	v, err := admin.View(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := change.remove(t.Context(), v, change.former(v)[0]); err == nil || len(*removed) > 0 {
+	if err := change.execute(t.Context(), quorum.Goal{Release: []int32{3001}}); err == nil || len(*removed) > 0 {
 		t.Errorf("removed %v with %v, want a refusal", *removed, err)
 	}
 }

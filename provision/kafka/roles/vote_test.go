@@ -48,11 +48,14 @@ func TestOwnVote_IsClearedOnlyAfterLeavingTheQuorum(t *testing.T) {
 			change.Roll.Disks = map[string]storage.Disk{"m1": {Machine: machine, Dir: dir, Config: config}}
 			v := cluster.View{Quorum: &broker.Quorum{Voters: []broker.QuorumReplica{{ID: c.voter}}}}
 
-			steps := change.clearVoteSteps(v, change.inspect(t.Context(), nil).ownVote)
-			if (len(steps) == 1) != c.cleared {
-				t.Errorf("got %d steps, want a step: %t", len(steps), c.cleared)
+			planned := func() bool {
+				s, _ := change.inspect(t.Context(), nil)
+				return slices.Contains(change.described(s, v).Plan().ClearVotes, "m1")
 			}
-			if err := change.clearOwnVotes(t.Context(), v, "m1", "m2"); err != nil {
+			if got := planned(); got != c.cleared {
+				t.Errorf("got a step: %t, want %t", got, c.cleared)
+			}
+			if err := change.Roll.ClearVotes(t.Context(), v, "m1", "m2"); err != nil {
 				t.Fatal(err)
 			}
 			if c.cleared {
@@ -61,7 +64,7 @@ func TestOwnVote_IsClearedOnlyAfterLeavingTheQuorum(t *testing.T) {
 			if got, err := os.ReadFile(file); err != nil || string(got) != want {
 				t.Errorf("got %s and %v, want %s", got, err, want)
 			}
-			if c.cleared && slices.Contains(change.inspect(t.Context(), nil).ownVote, "m1") {
+			if planned() {
 				t.Error("the vote is still reported, so the change would not converge")
 			}
 		})

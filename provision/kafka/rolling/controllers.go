@@ -9,6 +9,7 @@ import (
 	"weir/provision/address"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/quorum"
 	"weir/provision/kafka/storage"
 	"weir/provision/rollout"
 )
@@ -78,7 +79,7 @@ func (c Controllers) Repair(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return c.repairQuorum(ctx, v)
+	return c.RepairQuorum(ctx, v)
 }
 
 // CanStop returns an error unless the quorum keeps a majority without the machine's controller.
@@ -109,7 +110,7 @@ func (c Controllers) Release(ctx context.Context, machine string) error {
 	if err != nil {
 		return err
 	}
-	return c.resign(ctx, v, machine)
+	return c.Reach(ctx, v, quorum.Goal{Depart: []int32{c.Leaving[machine].ID}})
 }
 
 // CheckRejoined returns nil, because the brokers' check does not apply. Admit waits for the controller.

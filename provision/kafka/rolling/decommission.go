@@ -16,10 +16,10 @@ import (
 	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/remedy"
 	"weir/provision/phrase"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
-	"weir/provision/unit"
 )
 
 // DepartingBroker is a broker whose machine is no longer declared.
@@ -43,26 +43,23 @@ const (
 	sessionTimeout = 30 * time.Second
 )
 
-// needsLeaving is [NeedsQuorum] for a change that removes machines. `ops exec` cannot start a broker that only an interrupted
-// update has declared, although it may be a voter on which the quorum depends.
+// needsLeaving adds a remedy to the error of a change that removes machines while the quorum is down. `ops exec` cannot start
+// a broker that only an interrupted update has declared, although it may be a voter on which the quorum depends.
 func (r Roll) needsLeaving(ctx context.Context, err error) error {
 	several := len(r.replaced(cluster.View{}, nil)) > 1
 	for _, machine := range slices.Sorted(maps.Keys(r.Leaving)) {
 		if l := r.Leaving[machine]; several && l.Replaced && !l.Down { // it may be the only broker that responds
-			return hint.Wrap(err, "add %s back to the stack file, run `ops up`, then replace it again", machine)
+			return remedy.For(remedy.PostponeReplacement, machine).Wrap(err)
 		}
 		disk, known := r.Disks[machine]
 		if !known || disk.Unit == kafka.ControllerUnit || r.Leaving[machine].Replaced {
 			continue
 		}
-		if n, failed := disk.Metadata(ctx, r.Leaving[machine].ID); failed != nil || !n.Installed || !n.Records {
-			continue
-		}
-		if is, failed := unit.Inspect(ctx, disk.Machine, kafka.Unit); failed == nil && is.Active == "inactive" {
+		if n, failed := disk.Observe(ctx, r.Leaving[machine].ID); failed == nil && n.Installed && n.Records && n.State == "inactive" {
 			return hint.Wrap(err, "declare the broker on %s again, start the cluster with `ops up`, then remove it", machine)
 		}
 	}
-	return NeedsQuorum(err)
+	return remedy.For(remedy.StartNodes).Wrap(err)
 }
 
 // MayLeave returns an error if the departing brokers cannot be removed: one still holds replicas, one is still
@@ -108,8 +105,7 @@ func (r Roll) checkOthersRun(v cluster.View, interrupted []string) error {
 		for _, machine := range slices.Sorted(maps.Keys(r.Brokers)) {
 			id := r.Brokers[machine]
 			if _, registered := v.Brokers[id]; !registered && (holdsReplicas(v, id) || v.Votes(id) && len(noMajority) > 0) {
-				return hint.Wrap(fmt.Errorf("cannot replace %s while the broker on %s is down", old.Machine, machine),
-					"add %s back to the stack file, run `ops up`, then replace it again", old.Machine)
+				return remedy.For(remedy.PostponeReplacement, old.Machine).Wrap(fmt.Errorf("cannot replace %s while the broker on %s is down", old.Machine, machine))
 			}
 		}
 	}

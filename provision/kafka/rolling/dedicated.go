@@ -15,6 +15,7 @@ import (
 	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/quorum"
 	"weir/provision/kafka/storage"
 	"weir/provision/rollout"
 )
@@ -34,18 +35,18 @@ type Dedicated struct {
 // controllers that are no longer declared, by machine. The spec must be valid.
 func NewDedicated(s kafka.Spec, r Roll, leaving map[string]DepartingBroker) Dedicated {
 	s = s.WithDefaults()
-	quorum := ControllerGates(s, r)
-	quorum.Leaving = leaving
+	controllers := ControllerGates(s, r)
+	controllers.Leaving = leaving
 	r.Batching.Excluded = map[string]string{}
 	for machine, l := range leaving {
 		r.Batching.Excluded[machine] = hostsVoter
-		quorum.Admin = quorum.Admin.ForControllers(append(quorum.Admin.Controllers(), l.Address))
-		if _, stays := quorum.Disks[machine]; !stays && r.Disks[machine].Machine != nil {
-			quorum.Disks[machine] = storage.ControllerDisk(s, r.Disks[machine].Machine)
+		controllers.Admin = controllers.Admin.ForControllers(append(controllers.Admin.Controllers(), l.Address))
+		if _, stays := controllers.Disks[machine]; !stays && r.Disks[machine].Machine != nil {
+			controllers.Disks[machine] = storage.ControllerDisk(s, r.Disks[machine].Machine)
 		}
 	}
-	r.Mode, r.Controllers, r.Formats = managedControllers, quorum.Brokers, quorum.Formats
-	return Dedicated{Roll: r, Quorum: NewControllers(quorum), formats: storage.BrokerFormats(s), stay: s.ControllerAddresses()}
+	r.Mode, r.Controllers, r.Formats = managedControllers, controllers.Brokers, controllers.Formats
+	return Dedicated{Roll: r, Quorum: NewControllers(controllers), formats: storage.BrokerFormats(s), stay: s.ControllerAddresses()}
 }
 
 // Conditions describes the gates of both the brokers and the controllers.
@@ -150,7 +151,7 @@ func (s Dedicated) Joined(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := s.Quorum.EnsureVoters(ctx, v); err != nil {
+	if err := s.Quorum.Reach(ctx, v, s.Quorum.AdmitAll(v)); err != nil {
 		return err
 	}
 	return s.Roll.Joined(ctx)
@@ -179,7 +180,7 @@ func (s Dedicated) MayStart(ctx context.Context, starts []rollout.Start) (later 
 	if err := s.checkStaticRemoval(ctx, slices.Concat(brokers, controllers), starts); err != nil {
 		return nil, err
 	}
-	if slices.ContainsFunc(controllers, func(d storage.MetadataDir) bool { return d.Restored }) {
+	if slices.ContainsFunc(controllers, func(d storage.Observation) bool { return d.Restored }) {
 		return s.stoppedBrokers(starts), nil // their data can be checked only once the restored controller runs
 	}
 	majority := func() (bool, error) { return s.Quorum.Nodes().CheckMajority(controllers) }
@@ -228,7 +229,7 @@ func (s Dedicated) stoppedBrokers(starts []rollout.Start) (machines []string) {
 }
 
 // inspectStorage reads and validates the metadata directories of all brokers and controllers.
-func (s Dedicated) inspectStorage(ctx context.Context, starts ...rollout.Start) (f storage.Formation, brokers, controllers []storage.MetadataDir, err error) {
+func (s Dedicated) inspectStorage(ctx context.Context, starts ...rollout.Start) (f storage.Formation, brokers, controllers []storage.Observation, err error) {
 	if controllers, err = s.Quorum.Nodes().Dirs(ctx, starts...); err != nil {
 		return f, nil, nil, &rollout.QueryError{Err: err}
 	}
@@ -254,7 +255,7 @@ func (s Dedicated) Prepare(ctx context.Context, machines []string) error {
 		return err
 	}
 	s.Rebuilds.Begin(ctx, machines...)
-	if err := errors.Join(s.Quorum.Nodes().ClearOwnVotes(ctx, controllers, machines), s.Nodes().ClearOwnVotes(ctx, brokers, machines)); err != nil {
+	if err := errors.Join(s.Quorum.clearObservedVotes(ctx, controllers, machines), s.clearObservedVotes(ctx, brokers, machines)); err != nil {
 		return err
 	}
 	of := func(all []string) []string {
@@ -283,10 +284,6 @@ func (s Dedicated) Prepare(ctx context.Context, machines []string) error {
 	return nodes.Format(ctx, unformatted, f.Cluster, options...)
 }
 
-// KnownControllers is the minimum number of current controllers in a running broker's bootstrap list, so that
-// one can be down.
-const KnownControllers = 2
-
 // canRemoveController returns an error if removing a controller could leave a broker unable to find the quorum.
 // A broker that loses the leader contacts only the bootstrap controllers that were configured when it started
 // (KafkaRaftClient.pollFollowerAsObserver).
@@ -303,8 +300,8 @@ func (s Dedicated) canRemoveController(ctx context.Context, machine string) erro
 		if err != nil {
 			return fmt.Errorf("reading the bootstrap controllers of broker %d: %w", id, err)
 		}
-		if known := strings.Split(strings.ReplaceAll(is[kafka.BootstrapControllersKey], " ", ""), ","); !KnowsEnough(known, s.stay) {
-			return backoff.Permanent(hint.Wrap(fmt.Errorf("broker %d on %s is configured with only %d of the remaining controllers because it has not restarted since new ones were added", id, declared[id], common(known, s.stay)),
+		if known := strings.Split(strings.ReplaceAll(is[kafka.BootstrapControllersKey], " ", ""), ","); !quorum.KnowsEnough(known, s.stay) {
+			return backoff.Permanent(hint.Wrap(fmt.Errorf("broker %d on %s is configured with too few of the remaining controllers because it has not restarted since new ones were added", id, declared[id]),
 				"run `ops up` again, which restarts that broker first"))
 		}
 	}
@@ -316,20 +313,4 @@ func (s Dedicated) isUnused(ctx context.Context, id int32) bool {
 	v, err := s.Admin.View(ctx)
 	_, registered := v.Brokers[id]
 	return err == nil && !registered && !slices.ContainsFunc(v.Partitions, func(p cluster.Partition) bool { return slices.Contains(p.Replicas, id) })
-}
-
-// KnowsEnough reports whether a broker that was started with the known bootstrap controllers can rely on finding
-// the leader among the given controllers.
-func KnowsEnough(known, controllers []string) bool {
-	return common(known, controllers) >= min(KnownControllers, len(controllers))
-}
-
-// common returns how many of the controllers are known.
-func common(known, controllers []string) (n int) {
-	for _, at := range controllers {
-		if slices.Contains(known, at) {
-			n++
-		}
-	}
-	return n
 }

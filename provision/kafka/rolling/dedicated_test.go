@@ -54,7 +54,7 @@ func TestDedicated_ControllerStaysUntilBrokersKnowItsSuccessors(t *testing.T) {
 		t.Errorf("got %v although the broker knows two remaining controllers", err)
 	}
 	s.stay[0] = "new-controller:9093"
-	if err := s.canRemoveController(t.Context(), leaving.Machine); err == nil || !strings.Contains(err.Error(), "only 1 of the remaining controllers") {
+	if err := s.canRemoveController(t.Context(), leaving.Machine); err == nil || !strings.Contains(err.Error(), "too few of the remaining controllers") {
 		t.Errorf("got %v, want a refusal", err)
 	}
 }
@@ -105,7 +105,7 @@ func TestDedicated_PrepareFormatsControllersFirst(t *testing.T) {
 				m.On(remotetest.Step("format the data directories"), remotetest.Stdout(""))
 				m.On(remotetest.Step("read the metadata snapshots"), remotetest.Stdout(""))
 				m.On(remotetest.Contains("set -f -- "+own), remotetest.Stdout(c.controllers[name]))
-				m.On(remotetest.Step("inspect the metadata directory"), remotetest.Stdout(c.brokers[name]))
+				m.On(remotetest.Step("inspect the node"), remotetest.Stdout(c.brokers[name]))
 				machines[name], roll.Disks[name] = m, storage.Disk{Machine: m, Dir: dir, Config: s.ConfigFile()}
 			}
 			for _, b := range s.Brokers {

@@ -36,7 +36,7 @@ func newFakeRoll(t *testing.T, holds ...string) (Roll, map[string]*remotetest.Ru
 			output = fmt.Sprintf(output, b.ID)
 		}
 		m := remotetest.New(b.Machine)
-		m.On(remotetest.Step("inspect the metadata directory"), remotetest.Stdout(output))
+		m.On(remotetest.Step("inspect the node"), remotetest.Stdout(output))
 		m.On(remotetest.Step("format the data directories"), remotetest.Stdout(""))
 		m.On(remotetest.Step("read the metadata snapshots"), remotetest.Stdout(""))
 		used := "0"

@@ -16,6 +16,7 @@ import (
 	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/quorum"
 	"weir/provision/rollout"
 )
 
@@ -67,14 +68,7 @@ func (r Roll) Repair(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return r.repairQuorum(ctx, v)
-}
-
-func (r Roll) repairQuorum(ctx context.Context, v cluster.View) error {
-	if r.Mode == ManagedVoters && len(v.CheckQuorum(r.voters())) > 0 {
-		_ = r.EnsureVoters(ctx, v) // best effort; CanStop deals with controllers that cannot be added yet
-	}
-	return r.RemoveLost(ctx, v)
+	return r.RepairQuorum(ctx, v)
 }
 
 // CanStop returns an error unless the machine's broker can be stopped safely. An unregistered broker can be stopped
@@ -184,7 +178,7 @@ func (r Roll) Release(ctx context.Context, machine string) error {
 		return err
 	}
 	if !r.Declares(machine) {
-		return r.resign(ctx, v, machine)
+		return r.Reach(ctx, v, quorum.Goal{Depart: []int32{r.Leaving[machine].ID}})
 	}
 	return r.Prepare(ctx, []string{machine})
 }
@@ -236,10 +230,28 @@ func (r Roll) Admit(ctx context.Context, machine string) error {
 // settings of deleted topics.
 func (r Roll) Prepare(ctx context.Context, machines []string) error {
 	r.Rebuilds.Begin(ctx, machines...)
-	if err := r.Nodes().Prepare(ctx, machines); err != nil {
-		return err
+	if nodes := r.Nodes(); nodes.Formats != nil && len(machines) > 0 {
+		dirs, err := nodes.Dirs(ctx) // all of them, because the plan may not know about a cluster formed by an earlier run
+		if err == nil {
+			err = nodes.Prepare(ctx, dirs, machines)
+		}
+		if err == nil {
+			err = r.clearObservedVotes(ctx, dirs, machines)
+		}
+		if err != nil {
+			return err
+		}
 	}
 	return r.ClearLeftovers(ctx, machines...)
+}
+
+// PrepareJoining formats the machines' empty directories for a running cluster, whose voters need not be among these nodes.
+func (r Roll) PrepareJoining(ctx context.Context, cluster string, machines []string) error {
+	dirs, err := r.Nodes().PrepareJoining(ctx, cluster, machines)
+	if err != nil {
+		return err
+	}
+	return r.clearObservedVotes(ctx, dirs, machines)
 }
 
 // Joined is the health gate after new brokers have started, while others have yet to change or leave. It checks

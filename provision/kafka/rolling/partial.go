@@ -9,7 +9,7 @@ import (
 
 	"weir/provision/hint"
 	"weir/provision/kafka"
-	"weir/provision/kafka/storage"
+	"weir/provision/kafka/remedy"
 	"weir/provision/rollout"
 )
 
@@ -46,7 +46,7 @@ func (r Roll) CanStopNow(ctx context.Context, machine string, runs bool) error {
 
 // errNoMetadata prevents forming a new cluster while the machines that have the metadata may be down.
 var errNoMetadata = hint.Wrap(errors.New("no reachable machine has the cluster metadata; nothing was formatted"),
-	"start the machines that are down; if they are permanently lost, see %s", storage.RecoveryManual)
+	"start the machines that are down; if they are permanently lost, see %s", remedy.RecoveryManual)
 
 // MayStart extends [Roll.MayStart]. It also fails if the skipped machines may be the only ones with the
 // metadata.

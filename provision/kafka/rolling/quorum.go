@@ -9,45 +9,57 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cenkalti/backoff/v5"
-
-	"weir/provision/broker"
-	"weir/provision/hint"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/procedure"
+	"weir/provision/kafka/quorum"
 	"weir/provision/kafka/storage"
 )
 
-// RemoveVoter removes a controller from the quorum if it is a voter.
-func (r Roll) RemoveVoter(ctx context.Context, v cluster.View, id int32) error {
-	if v.Quorum == nil {
-		return nil
+// Departures returns the departing nodes, for the planner.
+func (r Roll) Departures() (all []quorum.Departure) {
+	for _, machine := range slices.Sorted(maps.Keys(r.Leaving)) {
+		l := r.Leaving[machine]
+		all = append(all, quorum.Departure{ID: l.ID, Replaced: l.Replaced, Down: l.Down})
 	}
-	for _, voter := range v.Quorum.Voters {
-		if voter.ID == id {
-			return r.RemoveReplica(ctx, v, voter)
-		}
-	}
-	return nil
+	return all
 }
 
-// RemoveLost removes departing controllers that are not caught up from the quorum. They would otherwise count
-// toward the majority that every other restart waits for. It does nothing until all new controllers have become
-// voters.
-func (r Roll) RemoveLost(ctx context.Context, v cluster.View) error {
-	joins := func(id int32) bool { return !v.Votes(id) }
-	if v.Quorum == nil || !v.HasDirectoryIDs() || slices.ContainsFunc(slices.Collect(maps.Keys(r.voters())), joins) {
-		return nil
+// declaration returns the nodes of these gates, for the planner.
+func (r Roll) declaration() quorum.State {
+	s, nodes, voters := quorum.State{History: quorum.History{Departures: r.Departures()}}, r.Machines(), r.voters()
+	maps.Copy(nodes, voters)
+	for _, id := range slices.Sorted(maps.Keys(nodes)) {
+		s.Nodes = append(s.Nodes, quorum.Node{ID: id, Machine: nodes[id], Controller: voters[id] != ""})
 	}
-	for _, voter := range v.Quorum.Voters {
-		if cluster.CaughtUp(voter) || !r.leavesForGood(voter.ID) {
-			continue
-		}
-		if err := r.RemoveReplica(ctx, v, voter); err != nil {
-			return err
+	return s
+}
+
+// Reach calls [Roll.Execute] for the nodes of these gates.
+func (r Roll) Reach(ctx context.Context, v cluster.View, g quorum.Goal) error {
+	return r.Execute(ctx, v, r.declaration(), g)
+}
+
+// AdmitAll returns the goal that makes all declared controllers voters. Gates that may not change the quorum only check that
+// they are, unless the voters are not among their nodes.
+func (r Roll) AdmitAll(v cluster.View) quorum.Goal {
+	g := quorum.Goal{Fixed: r.Mode != ManagedVoters, MaxFetchAge: maxRejoinLag}
+	for id, machine := range r.members() {
+		if _, known := r.Disks[machine]; known && !(g.Fixed && v.HasDedicated()) {
+			g.Admit = append(g.Admit, id)
 		}
 	}
-	return nil
+	return g
+}
+
+// RepairQuorum adds the declared controllers that are ready, as after their disks were replaced, and removes the departing ones
+// that lag. Either would otherwise block every restart.
+func (r Roll) RepairQuorum(ctx context.Context, v cluster.View) error {
+	var g quorum.Goal
+	if r.Mode == ManagedVoters && len(v.CheckQuorum(r.voters())) > 0 {
+		g = r.AdmitAll(v)
+	}
+	g.Optional, g.Remove = true, quorum.LaggingDepartures
+	return r.Reach(ctx, v, g)
 }
 
 // CheckDepartures returns an error if a broker is removed or a running one is replaced, and a procedure of the same run
@@ -74,17 +86,6 @@ func (r Roll) IsReplaced(id int32) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(r.Leaving)), func(l DepartingBroker) bool { return l.ID == id && l.Replaced })
 }
 
-// leavesForGood reports whether a node is leaving without a replacement that takes over its vote.
-func (r Roll) leavesForGood(id int32) bool {
-	brokerOnly := r.Mode == ManagedVoters && slices.Contains(r.BrokerOnly, r.Machines()[id])
-	for _, l := range r.Leaving {
-		if l.ID == id && (!l.Replaced || brokerOnly) {
-			return true
-		}
-	}
-	return false
-}
-
 // CheckVoters returns an error unless the voters are exactly the declared controllers and all are caught up.
 func (r Roll) CheckVoters(ctx context.Context) error {
 	r.TrackCatchUp(ctx)
@@ -93,16 +94,6 @@ func (r Roll) CheckVoters(ctx context.Context) error {
 		return err
 	}
 	return v.CheckQuorum(r.members()).Err()
-}
-
-// EnsureVoters makes all declared controllers voters.
-func (r Roll) EnsureVoters(ctx context.Context, v cluster.View) error {
-	var errs []error
-	declared := r.members()
-	for _, id := range slices.Sorted(maps.Keys(declared)) {
-		errs = append(errs, r.EnsureVoter(ctx, v, declared[id], maxRejoinLag))
-	}
-	return errors.Join(errs...)
 }
 
 // maxRejoinLag is the maximum lag at which a controller counts as having rejoined after a restart. A restart
@@ -119,7 +110,7 @@ func (r Roll) CheckVoterSet(ctx context.Context) error {
 	want := cluster.ExpectedVoters(*v.Quorum, r.voters())
 	for _, id := range slices.Sorted(maps.Keys(want)) {
 		if !v.Votes(id) {
-			return errNoVote(id, want[id])
+			return errors.Unwrap(StepError(quorum.NotVoter(id, want[id]))) // not permanent, because another run may be adding it
 		}
 	}
 	for _, voter := range v.Quorum.Voters {
@@ -130,89 +121,15 @@ func (r Roll) CheckVoterSet(ctx context.Context) error {
 	return nil
 }
 
-func errNoVote(id int32, machine string) error {
-	return fmt.Errorf("node %d on %s is not a voter; add it to the quorum with `ops repair`", id, machine)
-}
-
-// EnsureVoter makes a machine's controller a voter if it is not one with its current directory ID, which
-// changes when a disk is replaced. It reads the directory ID from the machine, because the leader keeps
-// reporting a stopped controller for a few seconds. The controller must have fetched from the leader within the
-// given duration.
+// EnsureVoter returns nil once a machine's controller is a voter with its current directory, and has fetched from the leader
+// within the given duration.
 func (r Roll) EnsureVoter(ctx context.Context, v cluster.View, machine string, within time.Duration) error {
-	r.TrackCatchUp(ctx)
-	disk, known := r.Disks[machine]
-	if v.Quorum == nil || !known || slices.Contains(r.BrokerOnly, machine) || r.Mode != ManagedVoters && v.HasDedicated() {
-		return nil
-	}
-	n, err := disk.Metadata(ctx, r.Brokers[machine])
-	if err != nil {
-		return err
-	}
-	stale, promote, err := voterChanges(*v.Quorum, n, within)
-	switch {
-	case err != nil || promote == nil && len(stale) == 0:
-		return err
-	case r.Mode != ManagedVoters:
-		return backoff.Permanent(errNoVote(n.ID, machine))
-	}
-	for _, g := range stale {
-		if err := r.RemoveReplica(ctx, v, g); err != nil {
-			return err
-		}
-	}
-	if promote == nil {
-		return nil
-	}
-	host, port, err := r.Formats[machine].Endpoint()
-	if err != nil {
-		return backoff.Permanent(err)
-	}
-	if err := r.Admin.AddVoter(ctx, v, *promote, r.Formats[machine].Listener, host, port); err != nil {
-		return err
-	}
-	r.reportVoter(promote.ID, true)
-	return nil
+	g, machines := r.AdmitAll(v), r.Machines()
+	g.Admit, g.MaxFetchAge = slices.DeleteFunc(g.Admit, func(id int32) bool { return machines[id] != machine }), within
+	return r.Reach(ctx, v, g)
 }
 
-// voterChanges returns the stale voters that have the node's ID but an old directory ID, and the observer to
-// promote in their place. promote is nil if the node is already a voter. An error means that the caller must
-// wait and retry.
-func voterChanges(q broker.Quorum, n storage.MetadataDir, within time.Duration) (stale []broker.QuorumReplica, promote *broker.QuorumReplica, err error) {
-	votes := false
-	for _, voter := range q.Voters {
-		switch {
-		case voter.ID != n.ID:
-		case voter.Directory != (broker.DirectoryID{}) && voter.Directory.String() != n.Directory: // voters in a static quorum have no directory ID
-			stale = append(stale, voter)
-		case voter.Behind < 0 || voter.Behind > within:
-			return nil, nil, fmt.Errorf("node %d on %s has not caught up with the quorum leader yet", n.ID, n.Machine)
-		default:
-			votes = true
-		}
-	}
-	if votes {
-		return stale, nil, nil
-	}
-	for _, o := range q.Observers {
-		if o.ID == n.ID && o.Directory.String() == n.Directory && cluster.CaughtUp(o) {
-			return stale, &o, nil
-		}
-	}
-	return nil, nil, fmt.Errorf("node %d on %s has not caught up with the quorum leader yet", n.ID, n.Machine)
-}
-
-// resign removes a departing controller from the quorum just before it is stopped, because it would otherwise
-// count toward the majority forever. A controller that is being replaced stays a voter until its replacement
-// takes over, unless there are only two voters: the remaining one would have no majority to make the swap.
-func (r Roll) resign(ctx context.Context, v cluster.View, machine string) error {
-	two := v.Quorum != nil && len(v.Quorum.Voters) <= 2 && v.HasDirectoryIDs()
-	if r.Leaving[machine].Replaced && !two {
-		return nil
-	}
-	return r.RemoveVoter(ctx, v, r.Leaving[machine].ID)
-}
-
-// SetVoters makes the voters exactly the declared controllers. A working voter stays until all of those have joined.
+// SetVoters makes the voters exactly the declared controllers, at the end of a change.
 func (r Roll) SetVoters(ctx context.Context) error {
 	if r.Mode != ManagedVoters {
 		return nil
@@ -221,18 +138,32 @@ func (r Roll) SetVoters(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	declared := r.members()
-	errs := []error{r.EnsureVoters(ctx, v)}
-	for _, voter := range v.Quorum.Voters {
-		if _, stays := declared[voter.ID]; !stays && (errs[0] == nil || !cluster.CaughtUp(voter)) {
-			errs = append(errs, r.RemoveReplica(ctx, v, voter))
-		}
-	}
-	return errors.Join(errs...)
+	g := r.AdmitAll(v)
+	g.Remove, r.Leaving = quorum.AllFormer, nil // the departing nodes have stopped by now, or are out of reach
+	return r.Reach(ctx, v, g)
 }
 
-// NeedsQuorum adds the next step to the error of a change that has to query the quorum before it starts any node.
-func NeedsQuorum(err error) error {
-	return hint.Wrap(err, "if nodes are stopped, start them as they are with `ops exec --root -- systemctl start --all 'weir-kafka*'`; "+
-		"they can take minutes to start, so try again once `ops status` shows a serving broker; if most controllers have lost their disks, see %s", storage.RecoveryManual)
+// ClearVotes lets the nodes on the machines start again if they have left the quorum.
+func (r Roll) ClearVotes(ctx context.Context, v cluster.View, machines ...string) error {
+	s, own := r.declaration(), r.Machines()
+	for i, n := range s.Nodes {
+		s.Nodes[i].OwnVote = own[n.ID] != "" && slices.Contains(machines, n.Machine)
+	}
+	return r.Execute(ctx, v, s, quorum.Goal{})
+}
+
+// clearObservedVotes calls ClearVotes for the machines whose directories hold a vote. It changes nothing while the
+// quorum is unknown, because the nodes may be the voters that it is waiting for.
+func (r Roll) clearObservedVotes(ctx context.Context, dirs []storage.Observation, machines []string) error {
+	machines = slices.DeleteFunc(slices.Clone(machines), func(machine string) bool {
+		return !slices.ContainsFunc(dirs, func(d storage.Observation) bool { return d.Machine == machine && d.OwnVote })
+	})
+	if len(machines) == 0 {
+		return nil
+	}
+	v, err := r.Admin.View(ctx)
+	if err != nil {
+		return ctx.Err()
+	}
+	return r.ClearVotes(ctx, v, machines...)
 }

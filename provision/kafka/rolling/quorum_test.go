@@ -3,38 +3,10 @@ package rolling
 import (
 	"slices"
 	"testing"
-	"time"
 
-	"weir/provision/broker"
 	"weir/provision/fleet"
 	"weir/provision/kafka/kafkatest"
-	"weir/provision/kafka/storage"
 )
-
-func TestVoterChanges_UsesCurrentDirectoryID(t *testing.T) {
-	replica := func(id int32, directory byte, behind time.Duration) broker.QuorumReplica {
-		return broker.QuorumReplica{ID: id, Directory: broker.DirectoryID{directory}, Behind: behind}
-	}
-	others := []broker.QuorumReplica{replica(1, 1, 0), replica(2, 2, 0)}
-	now := storage.MetadataDir{Machine: "m3", ID: 3, Directory: broker.DirectoryID{9}.String()}
-	for _, c := range []struct {
-		name                 string
-		voter, observer      broker.QuorumReplica
-		stale, promote, wait bool
-	}{
-		{"voter", replica(3, 9, 0), replica(4, 4, 0), false, false, false},
-		{"lagging voter", replica(3, 9, time.Minute), replica(4, 4, 0), false, false, true},
-		{"new disk, old directory fetched recently", replica(3, 3, time.Second), replica(3, 9, 0), true, true, false},
-		{"new disk, still catching up", replica(3, 3, time.Minute), replica(3, 9, time.Minute), false, false, true},
-		{"new node", replica(5, 5, 0), replica(3, 9, 0), false, true, false},
-		{"unknown to the quorum", replica(5, 5, 0), replica(4, 4, 0), false, false, true},
-	} {
-		stale, promote, err := voterChanges(broker.Quorum{Voters: append(others[:2:2], c.voter), Observers: []broker.QuorumReplica{c.observer}}, now, maxRejoinLag)
-		if (len(stale) > 0) != c.stale || (promote != nil) != c.promote || (err != nil) != c.wait {
-			t.Errorf("%s: got that %v leave and %v comes, %v; want %t, %t, and a wait: %t", c.name, stale, promote, err, c.stale, c.promote, c.wait)
-		}
-	}
-}
 
 // A lost controller cannot leave the quorum by itself, and the others must be able to restart without it.
 func TestGuard_LostControllerThatLeavesDoesNotBlockRestart(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/internal/loss"
-	"weir/provision/kafka/storage"
+	"weir/provision/kafka/remedy"
 	"weir/provision/rollout"
 	"weir/provision/unit"
 )
@@ -63,7 +63,7 @@ func (r Roll) mayBegin(ctx context.Context) error {
 		if !known {
 			continue
 		}
-		if n, err := disk.Metadata(ctx, r.Leaving[machine].ID); err != nil || n.Records {
+		if n, err := disk.Observe(ctx, r.Leaving[machine].ID); err != nil || n.Records {
 			next := "keep it in the stack file with the new machines (without replaces), run `ops up`, reassign its replicas, then remove it"
 			if disk.Unit == kafka.ControllerUnit { // only a running quorum can hand its metadata over to other dedicated controllers
 				next = "revert this change, start the cluster with `ops up`, then apply the change again"
@@ -120,7 +120,7 @@ func postponed(noResponse error, starts []rollout.Start, empty []string, othersR
 		return later, nil
 	case !unreachable:
 		noResponse = hint.Wrap(fmt.Errorf("%w; a majority of the controllers must have their metadata", noResponse),
-			"start any machines that are down, or %s", storage.LostQuorumHint(later))
+			"start any machines that are down, or %s", remedy.For(remedy.RecoverQuorum, later...))
 	}
 	return nil, noResponse
 }

@@ -76,7 +76,7 @@ func (r Roll) checkStaticAllowed(ctx context.Context, v cluster.View, machine st
 		return nil
 	}
 	id, _ := r.ID(machine)
-	if n, err := disk.Metadata(ctx, id); err != nil || n.StaticQuorum || !n.Installed {
+	if n, err := disk.Observe(ctx, id); err != nil || n.StaticQuorum || !n.Installed {
 		return err
 	}
 	return backoff.Permanent(hint.Wrap(errors.New("the cluster has a dynamic quorum, which cannot be made static"),
@@ -105,9 +105,9 @@ var errStaticQuorum = fmt.Errorf("the nodes are configured with a static quorum;
 // checkStaticRemoval returns an error if stopped brokers would start without their static voter list, unless
 // the cluster reports a dynamic quorum. They would find no controller. Running brokers are checked right before
 // their restart.
-func (r Roll) checkStaticRemoval(ctx context.Context, nodes []storage.MetadataDir, starts []rollout.Start) error {
+func (r Roll) checkStaticRemoval(ctx context.Context, nodes []storage.Observation, starts []rollout.Start) error {
 	dropsVoterList := func(s rollout.Start) bool {
-		return !s.Runs && slices.ContainsFunc(nodes, func(n storage.MetadataDir) bool { return n.Machine == s.Machine && n.StaticQuorum })
+		return !s.Runs && slices.ContainsFunc(nodes, func(n storage.Observation) bool { return n.Machine == s.Machine && n.StaticQuorum })
 	}
 	if r.declaresStatic() || !slices.ContainsFunc(starts, dropsVoterList) {
 		return nil

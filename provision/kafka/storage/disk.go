@@ -22,6 +22,8 @@ type Disk struct {
 	Dir, Config string
 	// Unit is the systemd unit that uses the directories. The default is [kafka.Unit].
 	Unit string
+	// Home, if set, is the link to the release that the unit runs.
+	Home string
 	// ExtraDirs lists the remaining directories of log.dirs, as with JBOD.
 	ExtraDirs []string
 	// PreviousDirs is the previous log.dirs, for use in messages. It is empty if unknown.

@@ -11,6 +11,7 @@ import (
 
 	"weir/provision/broker"
 	"weir/provision/hint"
+	"weir/provision/kafka/remedy"
 )
 
 // Formation describes how the nodes get their metadata. The nodes of a new cluster are formatted with the same
@@ -26,17 +27,17 @@ type Formation struct {
 }
 
 // form evaluates the machines' metadata directories. voters lists the initial voters of a new cluster.
-func form(nodes []MetadataDir, voters string) (Formation, error) {
+func form(nodes []Observation, voters string) (Formation, error) {
 	return formWith(nodes, func(cluster string) bool { return beganWith(cluster, voters) })
 }
 
 // formWith is like form, but calls began to check whether a partially formatted cluster has the same initial
 // voters.
-func formWith(nodes []MetadataDir, began func(cluster string) bool) (Formation, error) {
+func formWith(nodes []Observation, began func(cluster string) bool) (Formation, error) {
 	var f Formation
 	var errs []error
 	var lost []string
-	holders := map[string][]MetadataDir{} // keyed by cluster ID
+	holders := map[string][]Observation{} // keyed by cluster ID
 	for _, n := range nodes {
 		errs = append(errs, n.Check(), n.CheckNoRecovery())
 		f.HasMetadata = f.HasMetadata || n.Records
@@ -58,7 +59,7 @@ func formWith(nodes []MetadataDir, began func(cluster string) bool) (Formation, 
 		errs = append(errs, clusterMismatchError(holders))
 	case !f.HasMetadata && len(lost) > 0:
 		errs = append(errs, hint.Wrap(fmt.Errorf("no declared machine has the cluster metadata, which was previously on %s; nothing was formatted", strings.Join(lost, ", ")),
-			"remount the disks; if they are permanently lost, see %s", RecoveryManual))
+			"remount the disks; if they are permanently lost, see %s", remedy.RecoveryManual))
 	case !f.HasMetadata && len(f.Unformatted) > 0 && f.Cluster != "" && !began(f.Cluster):
 		errs = append(errs, hint.Wrap(fmt.Errorf("cluster %s was partially formatted with different machines or addresses", f.Cluster),
 			"revert them in the stack file, and change them after the cluster is running"))
@@ -68,7 +69,7 @@ func formWith(nodes []MetadataDir, began func(cluster string) bool) (Formation, 
 
 // clusterMismatchError returns the error for machines that hold data from different clusters, as when a server
 // is reused.
-func clusterMismatchError(holders map[string][]MetadataDir) error {
+func clusterMismatchError(holders map[string][]Observation) error {
 	var all []string
 	for id, nodes := range holders {
 		var places []string
@@ -131,7 +132,7 @@ func firstDirectory(cluster, id string) string {
 }
 
 // Unformatted returns the machines that have at least one unformatted directory, including an added JBOD disk.
-func Unformatted(nodes []MetadataDir) (machines []string) {
+func Unformatted(nodes []Observation) (machines []string) {
 	for _, n := range nodes {
 		if !n.Formatted || n.needsFormat {
 			machines = append(machines, n.Machine)
@@ -142,7 +143,7 @@ func Unformatted(nodes []MetadataDir) (machines []string) {
 
 // CheckBrokers returns an error if a broker's data belongs to a different cluster than the controllers'. New
 // controllers know no topics, so that data would be lost.
-func (f Formation) CheckBrokers(brokers []MetadataDir) error {
+func (f Formation) CheckBrokers(brokers []Observation) error {
 	var errs []error
 	for _, b := range brokers {
 		err := b.Check()

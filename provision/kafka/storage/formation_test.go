@@ -16,31 +16,31 @@ func TestForm(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	empty := func(machine string) MetadataDir { return MetadataDir{Machine: machine, ID: 1} }
-	has := func(machine string, cluster string, records bool) MetadataDir {
-		return MetadataDir{Machine: machine, ID: 1, Formatted: true, nodeID: "1", Cluster: cluster, Records: records, Installed: records, data: "/srv/kafka"}
+	empty := func(machine string) Observation { return Observation{Machine: machine, ID: 1} }
+	has := func(machine string, cluster string, records bool) Observation {
+		return Observation{Machine: machine, ID: 1, Formatted: true, nodeID: "1", Cluster: cluster, Records: records, Installed: records, data: "/srv/kafka"}
 	}
-	lost := func(machine string) MetadataDir { return MetadataDir{Machine: machine, ID: 1, Installed: true} }
-	moves := func(machine string) MetadataDir {
-		return MetadataDir{Machine: machine, ID: 1, Installed: true, Records: true, removedDirCluster: "X"}
+	lost := func(machine string) Observation { return Observation{Machine: machine, ID: 1, Installed: true} }
+	moves := func(machine string) Observation {
+		return Observation{Machine: machine, ID: 1, Installed: true, Records: true, removedDirCluster: "X"}
 	}
 	for _, c := range []struct {
 		name    string
-		nodes   []MetadataDir
+		nodes   []Observation
 		voters  string
 		want    Formation
 		refused string
 	}{
-		{"a new cluster", []MetadataDir{empty("a"), empty("b"), empty("c")}, voters, Formation{Unformatted: []string{"a", "b", "c"}}, ""},
-		{"an interrupted installation", []MetadataDir{has("a", begun, false), empty("b"), empty("c")}, voters, Formation{Cluster: begun, Unformatted: []string{"b", "c"}}, ""},
-		{"an interrupted installation with a different machine", []MetadataDir{has("a", begun, false), empty("b"), empty("d")}, "1@a:9093,2@b:9093,3@d:9093",
+		{"a new cluster", []Observation{empty("a"), empty("b"), empty("c")}, voters, Formation{Unformatted: []string{"a", "b", "c"}}, ""},
+		{"an interrupted installation", []Observation{has("a", begun, false), empty("b"), empty("c")}, voters, Formation{Cluster: begun, Unformatted: []string{"b", "c"}}, ""},
+		{"an interrupted installation with a different machine", []Observation{has("a", begun, false), empty("b"), empty("d")}, "1@a:9093,2@b:9093,3@d:9093",
 			Formation{Cluster: begun, Unformatted: []string{"b", "d"}}, "partially formatted with different machines"},
-		{"a running cluster", []MetadataDir{has("a", "X", true), has("b", "X", true), has("c", "X", true)}, voters, Formation{Cluster: "X", HasMetadata: true}, ""},
-		{"one disk lost", []MetadataDir{has("a", "X", true), has("b", "X", true), lost("c")}, voters, Formation{Cluster: "X", HasMetadata: true, Unformatted: []string{"c"}}, ""},
-		{"all directories change", []MetadataDir{moves("a"), moves("b"), moves("c")}, voters, Formation{Cluster: "X", HasMetadata: true, Unformatted: []string{"a", "b", "c"}}, ""},
-		{"all disks lost", []MetadataDir{lost("a"), lost("b"), lost("c")}, voters, Formation{Unformatted: []string{"a", "b", "c"}}, "remount the disks"},
-		{"two clusters", []MetadataDir{has("a", "X", true), has("b", "Y", true)}, voters, Formation{HasMetadata: true, Cluster: "Y"}, "X in a:/srv/kafka, Y in b:/srv/kafka"},
-		{"a reused server", []MetadataDir{has("a", "X", true), has("b", "X", true), has("c", "Y", true)}, voters, Formation{HasMetadata: true, Cluster: "Y"},
+		{"a running cluster", []Observation{has("a", "X", true), has("b", "X", true), has("c", "X", true)}, voters, Formation{Cluster: "X", HasMetadata: true}, ""},
+		{"one disk lost", []Observation{has("a", "X", true), has("b", "X", true), lost("c")}, voters, Formation{Cluster: "X", HasMetadata: true, Unformatted: []string{"c"}}, ""},
+		{"all directories change", []Observation{moves("a"), moves("b"), moves("c")}, voters, Formation{Cluster: "X", HasMetadata: true, Unformatted: []string{"a", "b", "c"}}, ""},
+		{"all disks lost", []Observation{lost("a"), lost("b"), lost("c")}, voters, Formation{Unformatted: []string{"a", "b", "c"}}, "remount the disks"},
+		{"two clusters", []Observation{has("a", "X", true), has("b", "Y", true)}, voters, Formation{HasMetadata: true, Cluster: "Y"}, "X in a:/srv/kafka, Y in b:/srv/kafka"},
+		{"a reused server", []Observation{has("a", "X", true), has("b", "X", true), has("c", "Y", true)}, voters, Formation{HasMetadata: true, Cluster: "Y"},
 			"(X in a:/srv/kafka and b:/srv/kafka, Y in c:/srv/kafka); nothing was formatted\nhint: check the addresses"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -6,13 +6,14 @@ import (
 	"slices"
 	"strings"
 
+	"weir/provision/kafka/remedy"
 	"weir/provision/phrase"
 )
 
 // CheckMajority returns an error if too few machines have the cluster's data to form a controller majority, as
 // when a machine comes back after its cluster was deleted. It is relevant when no broker responds. certain is
 // true if waiting cannot help, because the cluster was formed with the declared controllers.
-func (n Nodes) CheckMajority(dirs []MetadataDir) (certain bool, err error) {
+func (n Nodes) CheckMajority(dirs []Observation) (certain bool, err error) {
 	if dirs, _ = n.byRole(dirs); len(dirs) < len(n.voters()) {
 		return false, nil // the machines that were not inspected may have the rest
 	}
@@ -36,7 +37,7 @@ func (n Nodes) CheckMajority(dirs []MetadataDir) (certain bool, err error) {
 		return false, nil
 	}
 	return beganWith(cluster, strings.Join(n.voters(), ",")), fmt.Errorf("the controllers cannot form a majority: the metadata of cluster %s is only on %s, in %s; %s",
-		cluster, phrase.JoinTruncated(has, maxNamedMachines), strings.Join(unique(places), " or "), LostQuorumHint(lack))
+		cluster, phrase.JoinTruncated(has, maxNamedMachines), strings.Join(unique(places), " or "), remedy.For(remedy.RecoverQuorum, lack...))
 }
 
 // maxNamedMachines is the maximum number of machines listed in a message.

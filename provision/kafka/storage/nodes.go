@@ -50,7 +50,7 @@ func (f Formatting) StaticQuorum() bool {
 }
 
 // Dirs returns the metadata directories of all nodes, skipping machines that are marked as new in starts.
-func (n Nodes) Dirs(ctx context.Context, starts ...rollout.Start) ([]MetadataDir, error) {
+func (n Nodes) Dirs(ctx context.Context, starts ...rollout.Start) ([]Observation, error) {
 	var names []string
 	for machine := range n.IDs {
 		if !slices.ContainsFunc(starts, func(s rollout.Start) bool { return s.New && s.Machine == machine }) {
@@ -58,7 +58,7 @@ func (n Nodes) Dirs(ctx context.Context, starts ...rollout.Start) ([]MetadataDir
 		}
 	}
 	slices.Sort(names)
-	all, errs := parallel.Try(names, func(name string) (MetadataDir, error) { return n.Disks[name].Metadata(ctx, n.IDs[name]) })
+	all, errs := parallel.Try(names, func(name string) (Observation, error) { return n.Disks[name].Observe(ctx, n.IDs[name]) })
 	return all, errors.Join(errs...)
 }
 
@@ -75,7 +75,7 @@ func (n Nodes) voters() []string {
 }
 
 // byRole splits the directories into controllers and broker-only nodes.
-func (n Nodes) byRole(dirs []MetadataDir) (controllers, brokers []MetadataDir) {
+func (n Nodes) byRole(dirs []Observation) (controllers, brokers []Observation) {
 	for _, d := range dirs {
 		if f, known := n.Formats[d.Machine]; known && f.Voter == "" {
 			brokers = append(brokers, d)
@@ -86,21 +86,10 @@ func (n Nodes) byRole(dirs []MetadataDir) (controllers, brokers []MetadataDir) {
 	return controllers, brokers
 }
 
-// Prepare formats the machines' empty directories after everything has been staged, and lets former voters start
-// with their old ones. It inspects all machines again, because the plan may not know about a cluster formed by an earlier run.
-func (n Nodes) Prepare(ctx context.Context, machines []string) error {
-	if n.Formats == nil || len(machines) == 0 {
-		return nil
-	}
-	dirs, err := n.Dirs(ctx)
-	if err != nil {
-		return err
-	}
+// Prepare formats the machines' empty directories after everything has been staged. dirs must cover all nodes.
+func (n Nodes) Prepare(ctx context.Context, dirs []Observation, machines []string) error {
 	f, err := n.Form(dirs)
 	if err != nil {
-		return err
-	}
-	if err := n.ClearOwnVotes(ctx, dirs, machines); err != nil {
 		return err
 	}
 	var options []string
@@ -126,7 +115,7 @@ func (n Nodes) Prepare(ctx context.Context, machines []string) error {
 
 // joining returns the directories of the nodes on the machines. It fails unless each one is either empty or
 // belongs to that node of the given cluster.
-func (n Nodes) joining(ctx context.Context, cluster string, machines []string) ([]MetadataDir, error) {
+func (n Nodes) joining(ctx context.Context, cluster string, machines []string) ([]Observation, error) {
 	n.IDs = maps.Clone(n.IDs)
 	maps.DeleteFunc(n.IDs, func(name string, _ int32) bool { return !slices.Contains(machines, name) })
 	dirs, err := n.Dirs(ctx)
@@ -144,20 +133,18 @@ func (n Nodes) joining(ctx context.Context, cluster string, machines []string) (
 	return dirs, backoff.Permanent(errors.Join(errs...))
 }
 
-// PrepareJoining is [Nodes.Prepare] for a running cluster whose voters need not be among these nodes.
-func (n Nodes) PrepareJoining(ctx context.Context, cluster string, machines []string) error {
+// PrepareJoining is [Nodes.Prepare] for a running cluster whose voters need not be among these nodes. It returns the
+// machines' directories as it found them.
+func (n Nodes) PrepareJoining(ctx context.Context, cluster string, machines []string) ([]Observation, error) {
 	dirs, err := n.joining(ctx, cluster, machines)
-	if err == nil {
-		err = n.ClearOwnVotes(ctx, dirs, machines)
-	}
 	if err != nil {
-		return err
+		return nil, err
 	}
 	options, err := n.Join(ctx, dirs, noInitialControllers)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return n.Format(ctx, Unformatted(dirs), cluster, options...)
+	return dirs, n.Format(ctx, Unformatted(dirs), cluster, options...)
 }
 
 // Format formats the machines' empty directories for the given cluster, in parallel.
@@ -182,7 +169,7 @@ func (n Nodes) newID(ctx context.Context) (string, error) {
 
 // Form evaluates the machines' metadata directories. If the cluster predates its controllers, its ID does not
 // encode the initial voters, so the directory IDs are checked instead.
-func (n Nodes) Form(dirs []MetadataDir) (Formation, error) {
+func (n Nodes) Form(dirs []Observation) (Formation, error) {
 	if controllers, brokers := n.byRole(dirs); len(controllers) == len(n.voters()) {
 		if err := CheckControllersLost(controllers, brokers); err != nil {
 			return Formation{}, err
@@ -192,12 +179,12 @@ func (n Nodes) Form(dirs []MetadataDir) (Formation, error) {
 	if n.ClusterID == nil {
 		return form(dirs, voters)
 	}
-	if lost := slices.IndexFunc(dirs, MetadataDir.lost); lost >= 0 && !slices.ContainsFunc(dirs, func(d MetadataDir) bool { return d.Records }) {
+	if lost := slices.IndexFunc(dirs, Observation.lost); lost >= 0 && !slices.ContainsFunc(dirs, func(d Observation) bool { return d.Records }) {
 		return Formation{}, hint.Wrap(fmt.Errorf("machine %s: the controller has lost its metadata, and no other controller has a copy; nothing was formatted", dirs[lost].Machine),
 			"remount the disks")
 	}
 	return formWith(dirs, func(cluster string) bool {
-		return !slices.ContainsFunc(dirs, func(d MetadataDir) bool {
+		return !slices.ContainsFunc(dirs, func(d Observation) bool {
 			return d.Formatted && d.Directory != firstDirectory(n.seed(cluster), strconv.Itoa(int(d.ID)))
 		})
 	})
@@ -259,7 +246,7 @@ func (n Nodes) featureOptions(ctx context.Context) ([]string, error) {
 
 // Unreadable reports whether the node's bootstrap metadata would prevent the declared Kafka version from
 // starting.
-func (n Nodes) Unreadable(d MetadataDir) bool {
+func (n Nodes) Unreadable(d Observation) bool {
 	can := n.Admin.Version().Levels[kafka.MetadataVersion]
 	return d.bootstrap > 0 && can.Max > 0 && !can.Has(d.bootstrap)
 }
@@ -267,8 +254,8 @@ func (n Nodes) Unreadable(d MetadataDir) bool {
 // Join returns the options for formatting nodes that join the cluster: the given options plus the finalized
 // feature levels. Before the first node stops for a downgrade, it also replaces all bootstrap metadata that the
 // declared version cannot read.
-func (n Nodes) Join(ctx context.Context, dirs []MetadataDir, options ...string) ([]string, error) {
-	if !slices.ContainsFunc(dirs, func(d MetadataDir) bool { return !d.Formatted || n.Unreadable(d) }) {
+func (n Nodes) Join(ctx context.Context, dirs []Observation, options ...string) ([]string, error) {
+	if !slices.ContainsFunc(dirs, func(d Observation) bool { return !d.Formatted || n.Unreadable(d) }) {
 		return options, nil
 	}
 	levels, err := n.featureOptions(ctx)

@@ -28,7 +28,7 @@ const maxFileSystemBytes = 1 << 60
 // FileSystems returns the distinct file systems of the log directories, which need not exist yet.
 func (d Disk) FileSystems(ctx context.Context) (all []FileSystem, err error) {
 	const step = "measure the free space"
-	res, err := d.Machine.Run(ctx, remote.Script{Step: step, Text: d.dirArguments() + spaceScript, Root: true, Limit: maxMetadataOutput})
+	res, err := d.Machine.Run(ctx, remote.Script{Step: step, Text: d.dirArguments() + spaceScript, Root: true, Limit: maxListingBytes})
 	if err != nil {
 		return nil, err
 	}

@@ -26,6 +26,10 @@ type Guarded struct {
 	Prerequisite Prerequisite
 	// Guard is nil if the machines are independent of each other.
 	Guard fleet.Guard
+	// Confirmed, if not nil, checks that the operator has confirmed any irreversible step. It must pass before the change is applied.
+	Confirmed func(context.Context) error
+	// IfNew, if not nil, is the reason why the declaration cannot be applied to new machines.
+	IfNew error
 	// Probe sends canary traffic to the cluster during the change. It is nil if the cluster cannot be probed.
 	Probe *probe.Probe
 	// Pacing applies to each restart.

@@ -192,7 +192,7 @@ func (l Resource[A, C, S]) apply(ctx context.Context, a *A, previous []*A, lost 
 			return begun, omitted, err
 		}
 	}
-	change.Guard, change.Pacing, change.Packs = g.Guard, g.Pacing, l.Env().packs(C(a).Software())
+	change.Guard, change.Confirmed, change.Pacing, change.Packs = g.Guard, g.Confirmed, g.Pacing, l.Env().packs(C(a).Software())
 	err = l.Env().applyWithProbe(ctx, now.Targets, change, g.Probe)
 	if err == nil && l.Done != nil && len(omitted.deferred) == 0 {
 		l.Done(ctx, a)

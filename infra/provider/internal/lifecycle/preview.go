@@ -34,6 +34,8 @@ type previewContext struct {
 	guard func(context.Context) (Guarded, error)
 	// pacing is a copy of [Guarded.Pacing].
 	pacing fleet.Pacing
+	// ifNew is [Guarded.IfNew].
+	ifNew error
 	// leaving holds the machines that the component is being removed from, and had the machines it was
 	// installed on.
 	leaving map[string]fleet.DepartingMachine
@@ -62,7 +64,7 @@ func (e *Env) preview(ctx context.Context, ts Targets, software *Software, x pre
 		a.Plan(runlog.Plan{Unknown: g.Prerequisite.String()})
 		return nil
 	}
-	x.pacing = g.Pacing
+	x.pacing, x.ifNew = g.Pacing, g.IfNew
 	plan, err := e.plan(ctx, ts, x, g.Guard)
 	if a.WantsScripts() {
 		err = errors.Join(err, plan.Script(ctx, e.Fleet.Holder, e.packs(software)))
@@ -78,7 +80,7 @@ func (e *Env) preview(ctx context.Context, ts Targets, software *Software, x pre
 
 // plan returns the steps of a change and their order, with an error if the change would be refused. g can be nil.
 func (e *Env) plan(ctx context.Context, ts Targets, x previewContext, g fleet.Guard) (fleet.Plan, error) {
-	plan, err := e.Fleet.Plan(ctx, ts, e.absent(ctx, ts, x), fleet.Change{Leaving: x.leaving, Installed: x.had, Guard: g})
+	plan, err := e.Fleet.Plan(ctx, ts, e.absent(ctx, ts, x), fleet.Change{Leaving: x.leaving, Installed: x.had, Guard: g, IfNew: x.ifNew})
 	// A new or refused component has no restart order, and computing one would query a cluster that is not
 	// there. A plan without steps may still involve dynamic updates to the cluster.
 	_, refused := errors.AsType[*machine.Refusal](err)

@@ -256,6 +256,9 @@ func (c call) addVoter(r *kmsg.AddRaftVoterRequest) kmsg.Response {
 		response.ErrorCode, response.ErrorMessage = requestTimedOut, kmsg.StringPtr("Aborted add voter operation, because the voter is unreachable or lagging")
 	default:
 		c.mutate(Mutation{Text: fmt.Sprint("add voter ", v.id)}, func() {
+			if !slices.ContainsFunc(c.nodes(), func(n *node) bool { return n.controller && n.disk() != nil && n.key() == v.replicaKey }) {
+				c.violate(Membership, "node %d was added as a voter, but runs no controller with that directory", v.id)
+			}
 			c.cluster.voters = append(c.cluster.voters, v)
 			c.cluster.committed++
 			c.replicateMetadata()

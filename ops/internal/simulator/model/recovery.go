@@ -76,22 +76,6 @@ func (s script) assignments(first string) map[string]string {
 // segmentName is the only segment of every metadata log. Each record takes one byte of it.
 const segmentName = "00000000000000000000.log"
 
-func (s script) inspectInstallation() {
-	v := s.assignments("unit")
-	if _, rest, found := strings.Cut(s.machine.read(unitDir+v["unit"]), "\nUser="); found {
-		s.row("user", words(rest)[0], "/nonexistent")
-	}
-	if u := s.machine.units[v["unit"]]; u != nil && u.enabled {
-		s.row("unit", "enabled")
-	}
-	s.row("release", versionOf(s.machine.read(v["home"])))
-	s.row("config", base64.StdEncoding.EncodeToString([]byte(s.machine.read(v["config"]))))
-	if d := s.machine.dirs[path.Dir(v["log"])]; d != nil && d.metadataEnd > 0 {
-		s.row("file", segmentName, d.metadataEnd)
-		s.row("epoch", s.metadataOf(d).epoch)
-	}
-}
-
 // dumpMetadata prints the records of interest as kafka-dump-log.sh does.
 func (s script) dumpMetadata() {
 	type object = map[string]any

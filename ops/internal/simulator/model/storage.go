@@ -23,15 +23,35 @@ func (s script) logDir() (string, *logDir) {
 	return dir, s.machine.dirs[dir]
 }
 
-// voteDir returns the content of the directory whose quorum-state file a script reads.
-func (s script) voteDir() *logDir {
-	return s.machine.dirs[path.Dir(path.Dir(s.argsAfter("\nstate=")[0]))]
+func (s script) inspectService(v map[string]string) {
+	if _, rest, found := strings.Cut(s.machine.read(unitDir+v["unit"]), "\nUser="); found {
+		s.row("user", words(rest)[0], "/nonexistent")
+	}
+	u := s.machine.unit(v["unit"])
+	state, _ := u.subState()
+	s.row("state", state)
+	if u.enabled {
+		s.row("enabled")
+	}
+	if u.restartPending {
+		s.row("pending")
+	}
+	if v["home"] != "" {
+		s.row("link", s.machine.read(v["home"]))
+		s.row("release", versionOf(s.machine.read(v["home"])))
+	}
+	if f := s.machine.files[v["config"]]; f != nil {
+		s.row("config", base64.StdEncoding.EncodeToString([]byte(f.content)))
+	}
 }
 
-func (s script) inspectMetadata() {
-	settings := parseConfig(s.machine.read(s.argsAfter("\nconfig=")[0])).settings
+func (s script) inspectNode() {
+	v := s.assignments("config")
+	s.inspectService(v)
+	settings := parseConfig(s.machine.read(v["config"])).settings
 	installed := settings["process.roles"] != ""
 	if dir, d := s.logDir(); d != nil {
+		s.row("occupied")
 		if d.ownVote {
 			s.row("voted")
 		}
@@ -48,6 +68,9 @@ func (s script) inspectMetadata() {
 		}
 		if d.metadataEnd > 0 {
 			s.row("records", dir)
+			s.row("log")
+			s.row("file", segmentName, d.metadataEnd)
+			s.row("epoch", s.metadataOf(d).epoch)
 		}
 		record := binary.BigEndian.AppendUint16([]byte(kafka.MetadataVersion), uint16(d.levels[kafka.MetadataVersion]))
 		s.row("bootstrap", dir, base64.StdEncoding.EncodeToString(record))
@@ -103,42 +126,11 @@ func (s script) highWatermarks() {
 	}
 }
 
-func (s script) readRoles() {
-	settings := parseConfig(s.machine.read(s.argsAfter(`"s/^$1=//p" `)[0])).settings
-	s.row(settings["process.roles"])
-	s.row(settings[kafka.BootstrapControllersKey])
-	s.row(map[bool]string{true: "controller"}[s.machine.files[s.argsAfter("\nif [ -f ")[0]] != nil])
-	s.row(map[bool]string{true: "voted"}[s.voteDir() != nil && s.voteDir().ownVote])
-}
-
-func (s script) readRelease() { s.row(s.machine.read(s.argsAfter("readlink -- ")[0])) }
-
-func (s script) migrationStatus() {
-	paths := s.argsAfter("\nbroker=")
-	config, controller, controllerDir := paths[0], strings.TrimPrefix(paths[1], "controller="), strings.TrimPrefix(paths[2], "holds=")
-	settings := parseConfig(s.machine.read(config)).settings
-	_, d := s.logDir()
-	s.row("roles", settings["process.roles"])
-	s.row("copying", settings["zookeeper.metadata.migration.enable"])
-	bootstrap := settings[kafka.BootstrapControllersKey]
-	for word, holds := range map[string]bool{
-		"installed":  s.machine.files[config] != nil,
-		"moved":      bootstrap != "" && !strings.Contains(bootstrap+",", fmt.Sprintf(":%d,", kafka.MigrationPort)),
-		"writes":     parseConfig(s.machine.read(controller)).migrates,
-		"controller": s.machine.files[controller] != nil,
-		"holds":      s.machine.dirs[controllerDir] != nil || s.machine.unit(kafka.ControllerUnit).active,
-		"pending":    s.machine.unit(kafka.Unit).restartPending,
-		"stopped":    !s.machine.unit(kafka.Unit).active || !s.machine.unit(kafka.Unit).exited.IsZero(),
-		"stale":      d != nil && d.metadataEnd > 0,
-	} {
-		if holds {
-			s.row(word)
-		}
-	}
-}
-
 func (s script) clearOwnVote() error {
-	if d := s.voteDir(); d != nil {
+	if _, d := s.logDir(); d != nil {
+		if d.ownVote && s.cluster.voter(replicaKey{d.node, d.directory}) != nil {
+			s.violate(Membership, "the vote of voter %d was cleared", d.node)
+		}
 		d.ownVote = false
 	}
 	return nil

@@ -1,23 +1,32 @@
 package storage
 
 import (
+	"cmp"
 	"context"
+	_ "embed"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
 	"weir/provision/hint"
+	"weir/provision/kafka"
+	"weir/provision/kafka/remedy"
 	"weir/provision/machine"
 	"weir/provision/remote"
 )
 
-// MetadataDir describes a machine's KRaft metadata directory.
-type MetadataDir struct {
+// Observation holds the facts on a machine about one Kafka node: its service, its properties file and its directories.
+type Observation struct {
 	Machine string
 	ID      int32
-	// Unreachable is true if the directory could not be inspected because its machine does not respond.
+	// Unreachable is true if the node could not be inspected because its machine does not respond.
 	Unreachable bool
+	Service
+	Log LogFiles
+	// Occupied is true if the first directory is not empty.
+	Occupied bool
 	// data is a comma-separated list of the directories that hold cluster data or unexpected files.
 	data string
 	// Formatted is true if the first directory belongs to a cluster. Cluster, nodeID and Directory are then the
@@ -40,8 +49,8 @@ type MetadataDir struct {
 	Restored bool
 	// StaticQuorum is true if its server.properties lists all voters.
 	StaticQuorum bool
-	// ownVote is true if the node voted for itself in an election that it lost; see [Disk.ClearOwnVote].
-	ownVote bool
+	// OwnVote is true if the node voted for itself in an election that it lost; see [Disk.ClearOwnVote].
+	OwnVote bool
 	// misplaced is a directory that holds the metadata log but is not the first in log.dirs, where Kafka
 	// expects it.
 	misplaced string
@@ -52,54 +61,20 @@ type MetadataDir struct {
 }
 
 // lost reports whether the node was installed but has lost its metadata.
-func (n MetadataDir) lost() bool { return n.Installed && !n.Formatted && n.removedDirCluster == "" }
+func (n Observation) lost() bool { return n.Installed && !n.Formatted && n.removedDirCluster == "" }
 
-// metadataScript prints one tab-separated line for each fact about the node's directories and configuration. It
-// follows ownVoteScript.
-const metadataScript = `if own_vote; then echo voted; fi
-value() { sed -n "s/^$1=//p" "$2" 2>/dev/null | head -n 1; }
-records() {
-  if [ -n "$(find "$1/__cluster_metadata-0" -name '*.log' -size +0c 2>/dev/null)" ]; then printf 'records\t%%s\n' "$1"; fi
-}
-set -f -- %s
-config=%s
-roles=$(value 'process\.roles' "$config")
-for d in "$@"; do
-  m=$d/meta.properties
-  if [ -f "$m" ]; then
-    id=$(value 'node\.id' "$m")
-    if [ -z "$id" ] && [ -n "$roles" ]; then id=$(value 'broker\.id' "$m"); fi # it came from ZooKeeper
-    printf 'formatted\t%%s\t%%s\t%%s\t%%s\n' "$d" "$(value 'cluster\.id' "$m")" "$id" "$(value 'directory\.id' "$m")"
-    if [ -f "$d/` + RecoveryFile + `" ]; then printf 'recovering\t%%s\n' "$(head -n 1 -- "$d/` + RecoveryFile + `")"; fi
-    if [ -z "$roles" ] && [ -f "$d/__cluster_metadata-0/leader-epoch-checkpoint" ] && [ ! -f "$d/__cluster_metadata-0/quorum-state" ]; then echo restored; fi
-  else # a format that was cut off leaves these
-    strange=$(ls "$d" 2>/dev/null | grep -vE '^(__cluster_metadata-0|bootstrap\.checkpoint.*|meta\.properties\..*)$' | head -n 3 | tr -c '[:graph:]' ' ')
-    if [ -n "$strange" ]; then printf 'strange\t%%s\t%%s\n' "$d" "$strange"; fi
-  fi
-  records "$d"
-  for f in ` + bootstrapFiles + `; do
-    if [ -f "$d/$f" ]; then printf 'bootstrap\t%%s\t%%s\n' "$d" "$(head -c 8192 -- "$d/$f" | base64 -w 0)"; fi
-  done
-done
-if [ -z "$roles" ]; then exit 0; fi
-echo installed
-if [ -n "$(value 'controller\.quorum\.voters' "$config")" ]; then echo listed; fi
-now=$(value 'log\.dirs' "$config")
-IFS=,
-for d in $now; do
-  for w in "$@"; do if [ "$w" = "$d" ]; then continue 2; fi; done
-  if [ -f "$d/meta.properties" ]; then printf 'leaves\t%%s\t%%s\n' "$(value 'cluster\.id' "$d/meta.properties")" "$d"; fi
-  records "$d"
-done
-`
+//go:embed observe.sh
+var observeScript string
 
-// Metadata inspects a machine's metadata directory. Unexpected files are reported only if the directory is not
-// formatted.
-func (d Disk) Metadata(ctx context.Context, id int32) (MetadataDir, error) {
-	n := MetadataDir{Machine: d.Machine.Machine(), ID: id}
-	text := d.OwnVoteFunction(id) + fmt.Sprintf(metadataScript, remote.QuoteAll(d.Dirs()...), remote.Quote(d.Config))
-	res, err := d.Machine.Run(ctx, remote.Script{Step: "inspect the metadata directory", Text: text, Root: true, Limit: maxMetadataOutput})
+// Observe inspects the node with the given ID. Unexpected files are reported only if the first directory is not formatted.
+func (d Disk) Observe(ctx context.Context, id int32) (Observation, error) {
+	n := Observation{Machine: d.Machine.Machine(), ID: id}
+	unit := cmp.Or(d.Unit, kafka.Unit)
+	text := d.voteScript(id) + fmt.Sprintf("config=%s unit=%s home=%s pending=%s recovery=%s bootstrap=%s\n", remote.Quote(d.Config), remote.Quote(unit),
+		remote.Quote(d.Home), remote.Quote(machine.PendingPath(unit)), RecoveryFile, remote.Quote(bootstrapFiles)) + observeScript
+	res, err := d.Machine.Run(ctx, remote.Script{Step: "inspect the node", Text: text, Root: true, Limit: maxObservationBytes})
 	if err != nil {
+		_, n.Unreachable = errors.AsType[*remote.ConnectError](err)
 		return n, err
 	}
 	others := len(d.ExtraDirs)
@@ -133,9 +108,15 @@ func (d Disk) Metadata(ctx context.Context, id int32) (MetadataDir, error) {
 		case f[0] == "restored":
 			n.Restored = true
 		case f[0] == "voted":
-			n.ownVote = true
+			n.OwnVote = true
 		case f[0] == "listed":
 			n.StaticQuorum = true
+		case f[0] == "occupied":
+			n.Occupied = true
+		default:
+			if err := errors.Join(n.Service.parse(f), n.Log.parse(f)); err != nil {
+				return n, fmt.Errorf("machine %s: inspect the node: unexpected %.20q line: %w", n.Machine, f[0], err)
+			}
 		}
 		if held != "" {
 			n.data = strings.TrimPrefix(n.data+","+held, ",")
@@ -145,11 +126,11 @@ func (d Disk) Metadata(ctx context.Context, id int32) (MetadataDir, error) {
 	return n, nil
 }
 
-// maxMetadataOutput limits the script's output, in bytes. It is ample even for a machine with a dozen disks.
-const maxMetadataOutput = 64 << 10
+// maxObservationBytes is enough for a properties file and thousands of file names.
+const maxObservationBytes = 4 << 20
 
 // Check returns an error if the directory holds anything that this node must not use.
-func (n MetadataDir) Check() error {
+func (n Observation) Check() error {
 	switch {
 	case n.misplaced != "":
 		return hint.Wrap(fmt.Errorf("machine %s: the cluster metadata is in %s, which must be the first entry of kafka.dataDirs", n.Machine, n.misplaced),
@@ -173,4 +154,4 @@ func (n MetadataDir) Check() error {
 }
 
 // foreignDataHint points to the manual instead of printing a command, because the data may be the last copy of a cluster.
-const foreignDataHint = "if the data is no longer needed, see " + RecoveryManual + "#data-of-another-cluster"
+const foreignDataHint = "if the data is no longer needed, see " + remedy.RecoveryManual + "#data-of-another-cluster"
