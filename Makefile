@@ -135,9 +135,11 @@ stress: SETUP := --tests
 stress: setup ## repeat the unit tests that use goroutines or timers while four busy processes compete for the CPUs (COUNT=100; PACKAGES=./jobs/... selects packages)
 	@COUNT=$(COUNT) .ci/tools/stress.sh $(PACKAGES)
 
-# The latest release, and the packages that must stay source compatible with it.
+# The latest release, and the packages that must stay source compatible with it. Programs import the EXPOSED packages
+# of provision to name the types in the public signatures, so those packages keep their paths and those types.
 RELEASED := d5d3e1b4092357e66fb8e2081cfa88a9d05c75db
 PUBLIC   := infra/weir infra/stack ops/testcluster testenv jobs/behavior jobs/popularity/snapshot
+EXPOSED  := hdfs inventory kafka kafka/access kafka/cluster monitoring preflight problem release remote spark zookeeper
 
 # The defaults are a sample that takes a few minutes on two cores. SAMPLE=1 runs every interruption.
 SAMPLE ?= 100
@@ -155,7 +157,7 @@ simulate: ## interrupt the procedures in the simulator (one in SAMPLE=100 interr
 
 apidiff: ## check that the public packages are compatible with the latest release
 	go build -C .ci/tools/lint -o ../../../bin/apidiff ./apidiff
-	bin/apidiff $(RELEASED) $(PUBLIC:%=weir/%)
+	bin/apidiff -pinned '$(EXPOSED:%=weir/provision/%)' $(RELEASED) $(PUBLIC:%=weir/%)
 
 actionlint: ## check the GitHub workflows
 	go tool -modfile=.ci/tools/actionlint/go.mod actionlint

@@ -1,7 +1,9 @@
 package main
 
 import (
+	"fmt"
 	"go/types"
+	"maps"
 	"slices"
 )
 
@@ -11,103 +13,166 @@ const exposedPrefix = "Exposed "
 // A typeName identifies a type by its package's import path and its name.
 type typeName struct{ path, name string }
 
-// exposedTypes returns the types of non-public packages that a program can reach from the public packages, through
-// signatures and exported fields and methods.
-func exposedTypes(public map[string]*types.Package, nonPublic func(path string) bool) []typeName {
-	w := walker{seen: map[*types.Named]bool{}, follow: func(path string) bool { return public[path] != nil || nonPublic(path) }}
-	for _, p := range public {
-		for _, name := range p.Scope().Names() {
-			w.object(p.Scope().Lookup(name))
-		}
+func (n typeName) String() string { return n.path + "." + n.name }
+
+func nameOf(t *types.Named) typeName { return typeName{t.Obj().Pkg().Path(), t.Obj().Name()} }
+
+// exposedTypes returns the types of non-public packages that a program can reach from the released public packages,
+// through signatures and exported fields and methods. It maps each to the type that the same route leads to in current,
+// or to nil.
+func exposedTypes(released, current api, public []string) map[typeName]*types.Named {
+	w := walker{
+		seen:   map[*types.Named]*types.Named{},
+		follow: func(path string) bool { return slices.Contains(public, path) || released.nonPublic(path) },
 	}
-	var exposed []typeName
-	for named := range w.seen {
-		if o := named.Obj(); o.Exported() && nonPublic(o.Pkg().Path()) {
-			exposed = append(exposed, typeName{o.Pkg().Path(), o.Name()})
+	for _, path := range public {
+		w.pairs(members(released.packages[path]), members(current.packages[path]))
+	}
+	exposed := map[typeName]*types.Named{}
+	for named, counterpart := range w.seen {
+		if o := named.Obj(); o.Exported() && released.nonPublic(o.Pkg().Path()) {
+			exposed[nameOf(named)] = counterpart
 		}
 	}
 	return exposed
 }
 
-func packagesOf(names []typeName) []string {
+func packagesOf(exposed map[typeName]*types.Named) []string {
 	var paths []string
-	for _, n := range names {
+	for n := range exposed {
 		paths = append(paths, n.path)
 	}
 	slices.Sort(paths)
 	return slices.Compact(paths)
 }
 
-// gather moves the named types into one new package, so that apidiff compares their fields and methods but nothing else
-// in their packages. A name may have become an alias.
-func gather(loaded map[string]*types.Package, names []typeName) *types.Package {
-	gathered := types.NewPackage("exposed", "exposed")
-	for _, n := range names {
-		if loaded[n.path] == nil {
-			continue // apidiff reports the type as removed
-		}
-		declared, ok := loaded[n.path].Scope().Lookup(n.name).(*types.TypeName)
-		if !ok {
-			continue
-		}
-		if target, ok := types.Unalias(declared.Type()).(*types.Named); ok {
-			*target.Obj() = *types.NewTypeName(declared.Pos(), gathered, exposedPrefix+n.path+"."+n.name, target.Origin())
-			gathered.Scope().Insert(target.Obj())
+// gatherExposed moves the exposed types of each version into one new package, so that apidiff compares their fields and
+// methods but nothing else in their packages.
+//
+// A type is looked up by its released path and name, which may have become an alias. If its whole package has moved and is
+// not pinned, programs cannot have named the type, so it is found by the route that reaches it. Programs can also name a
+// type by an alias in a pinned package, so those aliases are compared too.
+func gatherExposed(released, current api, public, pinned []string) (before, after *types.Package) {
+	exposed := exposedTypes(released, current, public)
+	before, after = types.NewPackage("exposed", "exposed"), types.NewPackage("exposed", "exposed")
+	for _, path := range pinned {
+		for name := range members(released.packages[path]) {
+			n := typeName{path, name}
+			if t := released.lookup(n); t != nil && t.Obj().Pkg() != nil && nameOf(t) != n {
+				if _, ok := exposed[nameOf(t)]; ok {
+					addAlias(before, n, t)
+					addAlias(after, n, current.lookup(n))
+				}
+			}
 		}
 	}
-	return gathered
+	for n, reached := range exposed {
+		now := current.lookup(n)
+		moved := current.packages[n.path] == nil && !slices.Contains(pinned, n.path)
+		if moved && reached != nil && reached.Obj().Name() == n.name && current.nonPublic(nameOf(reached).path) {
+			now = reached
+		}
+		exposed[n] = now
+	}
+	for n, now := range exposed { // in a second pass, because adding a type renames it
+		addType(before, n, released.lookup(n))
+		addType(after, n, now)
+	}
+	return before, after
 }
 
-// A walker collects the named types that exported objects refer to.
+// addType makes p the declaring package of t. If t is nil, apidiff reports the name as removed.
+func addType(p *types.Package, n typeName, t *types.Named) {
+	if t != nil {
+		*t.Obj() = *types.NewTypeName(t.Obj().Pos(), p, exposedPrefix+n.String(), t.Origin())
+		p.Scope().Insert(t.Obj())
+	}
+}
+
+// addAlias represents an alias as a variable, whose type apidiff requires to stay the same.
+func addAlias(p *types.Package, n typeName, t *types.Named) {
+	if t != nil {
+		p.Scope().Insert(types.NewVar(t.Obj().Pos(), p, exposedPrefix+n.String(), t))
+	}
+}
+
+// A walker visits the named types that a released type refers to, together with their current counterparts.
 type walker struct {
-	seen   map[*types.Named]bool
+	seen   map[*types.Named]*types.Named
 	follow func(path string) bool
 }
 
-func (w walker) object(o types.Object) {
-	if field, ok := o.(*types.Var); o.Exported() || ok && field.Embedded() {
-		w.walk(o.Type())
+func (w walker) pairs(released, current parts) {
+	for _, key := range slices.Sorted(maps.Keys(released)) {
+		w.walk(types.Unalias(released[key]), types.Unalias(current[key]))
 	}
 }
 
-func (w walker) walk(t types.Type) {
-	switch t := types.Unalias(t).(type) {
+// walk visits released. If it has no counterpart, current is nil.
+func (w walker) walk(released, current types.Type) {
+	if named, ok := released.(*types.Named); ok && named == named.Origin() {
+		counterpart, _ := current.(*types.Named)
+		known, seen := w.seen[named]
+		if p := named.Obj().Pkg(); p == nil || !w.follow(p.Path()) || seen && (known != nil || counterpart == nil) {
+			return
+		}
+		w.seen[named] = counterpart
+	}
+	w.pairs(partsOf(released), partsOf(current))
+}
+
+// parts holds the types that a package or a type gives access to, keyed by their name or position.
+type parts map[string]types.Type
+
+func (p parts) add(o types.Object) {
+	if field, ok := o.(*types.Var); o.Exported() || ok && field.Embedded() {
+		p[o.Name()] = o.Type()
+	}
+}
+
+func members(pkg *types.Package) parts {
+	p := parts{}
+	if pkg != nil {
+		for _, name := range pkg.Scope().Names() {
+			p.add(pkg.Scope().Lookup(name))
+		}
+	}
+	return p
+}
+
+func partsOf(t types.Type) parts {
+	p := parts{}
+	switch t := t.(type) {
 	case *types.Named:
-		w.named(t)
+		if t != t.Origin() {
+			p["(origin)"] = t.Origin()
+			for i := range t.TypeArgs().Len() {
+				p[fmt.Sprint(i)] = t.TypeArgs().At(i)
+			}
+			break
+		}
+		p["(underlying)"] = t.Underlying()
+		for method := range t.Methods() {
+			p.add(method)
+		}
 	case *types.Map:
-		w.walk(t.Key())
-		w.walk(t.Elem())
+		p["(key)"], p["(element)"] = t.Key(), t.Elem()
 	case interface{ Elem() types.Type }: // a pointer, slice, array or channel
-		w.walk(t.Elem())
+		p["(element)"] = t.Elem()
 	case *types.Struct:
 		for field := range t.Fields() {
-			w.object(field)
+			p.add(field)
 		}
 	case *types.Interface:
 		for method := range t.Methods() {
-			w.object(method)
+			p.add(method)
 		}
 	case *types.Signature:
-		w.walk(t.Params())
-		w.walk(t.Results())
+		p["(parameters)"], p["(results)"] = t.Params(), t.Results()
 	case *types.Tuple:
-		for v := range t.Variables() {
-			w.walk(v.Type())
+		for i := range t.Len() {
+			p[fmt.Sprint(i)] = t.At(i).Type()
 		}
 	}
-}
-
-func (w walker) named(t *types.Named) {
-	for argument := range t.TypeArgs().Types() {
-		w.walk(argument)
-	}
-	t = t.Origin()
-	if p := t.Obj().Pkg(); w.seen[t] || p == nil || !w.follow(p.Path()) {
-		return
-	}
-	w.seen[t] = true
-	w.walk(t.Underlying())
-	for method := range t.Methods() {
-		w.object(method)
-	}
+	return p
 }

@@ -17,6 +17,19 @@ type api struct {
 	nonPublic func(path string) bool
 }
 
+// lookup returns the named type that n declares or is an alias for, or nil.
+func (a api) lookup(n typeName) *types.Named {
+	if a.packages[n.path] == nil {
+		return nil
+	}
+	declared, ok := a.packages[n.path].Scope().Lookup(n.name).(*types.TypeName)
+	if !ok {
+		return nil
+	}
+	named, _ := types.Unalias(declared.Type()).(*types.Named)
+	return named
+}
+
 // load returns the public packages of the module in dir, and the other named packages that exist. It reads the
 // compiler's export data, so everything that is already in the build cache is free.
 func load(dir string, public, others []string) (api, error) {

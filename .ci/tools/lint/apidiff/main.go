@@ -1,7 +1,10 @@
 // Apidiff fails if packages of the module in the working directory are incompatible with a released commit.
 // It also compares the fields and methods of the types that they expose from the module's other packages.
 //
-//	apidiff COMMIT PACKAGE...
+//	apidiff [-pinned 'PACKAGE...'] COMMIT PACKAGE...
+//
+// Programs may import the pinned packages to name those types, so the types keep their paths and names there. Any other
+// package may move as a whole.
 //
 // It uses the library behind golang.org/x/exp/cmd/apidiff. That command rejects every type that has moved to another
 // package and left an alias behind, type-checks all dependencies from source, and exits with 0 whatever it finds.
@@ -9,21 +12,25 @@ package main
 
 import (
 	"errors"
+	"flag"
 	"fmt"
 	"go/types"
 	"os"
+	"slices"
 	"strings"
 
 	"golang.org/x/exp/apidiff"
 )
 
 func main() {
-	if len(os.Args) < 3 {
-		fmt.Fprintln(os.Stderr, "usage: apidiff COMMIT PACKAGE...")
+	pinned := flag.String("pinned", "", "the non-public packages that must keep their paths, separated by spaces")
+	flag.Parse()
+	if flag.NArg() < 2 {
+		fmt.Fprintln(os.Stderr, "usage: apidiff [-pinned 'PACKAGE...'] COMMIT PACKAGE...")
 		os.Exit(2)
 	}
-	commit, paths := os.Args[1], os.Args[2:]
-	if err := check(".", commit, paths); err != nil {
+	commit, paths := flag.Arg(0), flag.Args()[1:]
+	if err := check(".", commit, paths, strings.Fields(*pinned)...); err != nil {
 		fmt.Fprintln(os.Stderr, "apidiff:", err)
 		os.Exit(1)
 	}
@@ -32,7 +39,7 @@ func main() {
 
 // check compares the packages in the work tree at root with the same packages at commit. The error lists all
 // incompatible changes.
-func check(root, commit string, paths []string) error {
+func check(root, commit string, paths []string, pinned ...string) error {
 	dir, err := os.MkdirTemp("", "apidiff")
 	if err != nil {
 		return err
@@ -45,15 +52,21 @@ func check(root, commit string, paths []string) error {
 	if err != nil {
 		return fmt.Errorf("load commit %.8s: %w", commit, err)
 	}
-	exposed := exposedTypes(released.packages, released.nonPublic)
-	if released, err = load(dir, paths, packagesOf(exposed)); err != nil {
+	others := slices.Concat(pinned, packagesOf(exposedTypes(released, api{}, paths)))
+	if released, err = load(dir, paths, others); err != nil {
 		return fmt.Errorf("load commit %.8s: %w", commit, err)
 	}
-	current, err := load(root, paths, packagesOf(exposed))
+	for _, path := range pinned {
+		if released.packages[path] == nil {
+			return fmt.Errorf("%s is not the import path of a package in commit %.8s", path, commit)
+		}
+	}
+	current, err := load(root, paths, others)
 	if err != nil {
 		return fmt.Errorf("load the work tree: %w", err)
 	}
-	changes := incompatible("", gather(released.packages, exposed), gather(current.packages, exposed))
+	before, after := gatherExposed(released, current, paths, pinned)
+	changes := incompatible("", before, after)
 	for _, path := range paths {
 		changes = append(changes, incompatible(path+": ", released.packages[path], current.packages[path])...)
 	}

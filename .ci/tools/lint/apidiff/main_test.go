@@ -67,6 +67,47 @@ func TestCheck_ComparesExposedTypes(t *testing.T) {
 	}
 }
 
+func TestCheck_FollowsMovedPackages(t *testing.T) {
+	const (
+		disk = "type Disk struct{ Parts map[string][]Part }\ntype Part struct{ Size int }\nfunc (*Part) Full() bool { return false }\n"
+		// Package tape has types of the same names, so only the route can tell them apart.
+		tape  = "type Disk struct{ Parts []Part }\ntype Part struct{ Label string }\n"
+		spec  = "type Spec struct{ Disk *disk.Disk; Spare disk.Disk; Tape tape.Disk }\n"
+		alias = "type Part = disk.Part\n"
+	)
+	impl := func(dir, text string) string {
+		return "package impl\nimport (\"weir/" + dir + "/disk\"; \"weir/" + dir + "/tape\")\n" + text
+	}
+	root, _ := repository(t)
+	write(t, root, "api/api.go", "package api\nimport \"weir/impl\"\nfunc Spec() (s impl.Spec) { return }\n")
+	write(t, root, "impl/impl.go", impl("old", spec+alias))
+	write(t, root, "old/disk/disk.go", "package disk\n"+disk)
+	write(t, root, "old/tape/tape.go", "package tape\n"+tape)
+	git(t, root, "add", ".")
+	git(t, root, "commit", "--message", "expose")
+	commit := git(t, root, "rev-parse", "HEAD")
+	git(t, root, "mv", "old", "new")
+	for _, c := range []struct{ name, impl, disk, pinned, want string }{
+		{"moved", spec + alias, disk, "weir/impl", ""},
+		{"field changed", spec + alias, strings.Replace(disk, "Size int", "Size string", 1), "weir/impl", "weir/old/disk.Part.Size: changed from int to string"},
+		{"method removed", spec + alias, strings.Replace(disk, "Full", "full", 1), "weir/impl", "Part).Full: removed"},
+		{"one use has another type", strings.Replace(spec, "Spare disk", "Spare tape", 1) + alias, disk, "weir/impl", "weir/impl.Spec.Spare: changed"},
+		{"alias removed", spec, disk, "weir/impl", "weir/impl.Part: removed"},
+		{"alias changed", spec + "type Part = tape.Part", disk, "weir/impl", "weir/impl.Part: changed"},
+		{"pinned package moved", spec + alias, disk, "weir/old/disk", "weir/old/disk.Disk: removed"},
+		{"pinned package misspelled", spec + alias, disk, "weir/imp", "weir/imp is not the import path"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			write(t, root, "impl/impl.go", impl("new", c.impl))
+			write(t, root, "new/disk/disk.go", "package disk\n"+c.disk)
+			err := check(root, commit, []string{"weir/api"}, c.pinned)
+			if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+				t.Errorf("got error %v, want %q", err, c.want)
+			}
+		})
+	}
+}
+
 func TestCheck_ExplainsShallowClone(t *testing.T) {
 	root, commit := repository(t)
 	git(t, root, "commit", "--allow-empty", "--message", "later")
