@@ -51,7 +51,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
         with:
-          fetch-depth: 0 # the roles shard builds the released commit
+          fetch-depth: 0 # some shards build the released commit
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:

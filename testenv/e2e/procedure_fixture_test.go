@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -17,8 +18,10 @@ import (
 // procedureStack is the stack of a cluster that goes through multi-step procedures.
 var procedureStack = stackName + "-steps"
 
+// procedureSubnet is the prefix of its addresses. WEIR_E2E_PROCEDURE_SUBNET can name another /24 subnet.
+var procedureSubnet = strings.TrimSuffix(cmp.Or(os.Getenv("WEIR_E2E_PROCEDURE_SUBNET"), "172.30.170.0/24"), "0/24")
+
 const (
-	procedureSubnet = "172.30.170."
 	// procedureUser has all permissions on the topics of securedLayout.
 	procedureUser = "app"
 	// newestKafka and dedicatedControllers are keys of the kafka section.

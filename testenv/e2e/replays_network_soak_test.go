@@ -68,7 +68,7 @@ func (c procedureCluster) replayCut(t *testing.T) {
 
 // plain cut-link:m2 roll, for only that broker, and then for only the one that it cannot reach
 func (c procedureCluster) replayCutLink(t *testing.T) {
-	const rule = "OUTPUT -d " + procedureSubnet + "13 -p tcp -m multiport --dports 9092,9093 -j DROP"
+	rule := "OUTPUT -d " + procedureSubnet + "13 -p tcp -m multiport --dports 9092,9093 -j DROP"
 	undo(t, c.machine(2), "iptables -w -D "+rule)
 	on(t, c.machine(2), "iptables -w -I "+rule)
 	out := c.wantRollRefused(t, "--only", "node-2")
