@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -23,7 +24,10 @@ import (
 )
 
 const (
-	// electionBatch is the number of partitions in one election. It is Cruise Control's limit for one broker.
+	// firstElectionBatch is the number of partitions in the first election. A broker takes over a batch one partition at a
+	// time, slowly while its JVM is cold, and the producers' retries back off exponentially in the meantime.
+	firstElectionBatch = 8
+	// electionBatch is the limit up to which the batches double. It is Cruise Control's limit for one broker.
 	electionBatch = 250
 	// electionPause lets the clients find the new leaders of one batch before the next batch moves.
 	electionPause = 500 * time.Millisecond
@@ -46,7 +50,7 @@ func (r Roll) RestoreLeaders(ctx context.Context, stopping []string) error {
 	if len(displaced) == 0 {
 		return r.checkCoordinators(ctx, v)
 	}
-	if err := electInBatches(ctx, displaced, r.Admin.Elect); err != nil {
+	if err := electInBatches(ctx, canariesFirst(displaced), r.Admin.Elect); err != nil {
 		return err
 	}
 	return fmt.Errorf("the preferred leader is being elected for %s", listPartitions(displaced))
@@ -67,9 +71,25 @@ func (r Roll) displaced(v cluster.View, stopping []string) []cluster.Partition {
 	return v.With(func(p cluster.Partition) bool { return p.Displaced() && ready[p.Replicas[0]] })
 }
 
+// canariesFirst moves the canary topic's partitions to the front. The first write to a restarted broker is slow, because it
+// loads the classes of the write path, so that write should not be a client's.
+func canariesFirst(all []cluster.Partition) []cluster.Partition {
+	var canaries, others []cluster.Partition
+	for _, p := range all {
+		if strings.HasPrefix(p.Topic, cluster.ReceiptPrefix) {
+			canaries = append(canaries, p)
+		} else {
+			others = append(others, p)
+		}
+	}
+	return append(canaries, others...)
+}
+
 func electInBatches(ctx context.Context, all []cluster.Partition, elect func(context.Context, map[string][]int32) error) error {
-	for i, batch := range slices.Collect(slices.Chunk(all, electionBatch)) {
-		if i > 0 {
+	for size := firstElectionBatch; len(all) > 0; size = min(2*size, electionBatch) {
+		batch := all[:min(size, len(all))]
+		all = all[len(batch):]
+		if size > firstElectionBatch {
 			if err := timeout.Pause(ctx, electionPause); err != nil {
 				return err
 			}

@@ -38,6 +38,14 @@ func TestDisplaced_SelectsBrokersThatAreReady(t *testing.T) {
 	}
 }
 
+func TestCanariesFirst(t *testing.T) {
+	canary := cluster.ReceiptPrefix + "x"
+	all := []cluster.Partition{{Topic: "Orders"}, {Topic: offsetsTopic}, {Topic: canary, ID: 1}, {Topic: "payments"}}
+	if got, want := listPartitions(canariesFirst(all)), listPartitions([]cluster.Partition{all[2], all[0], all[1], all[3]}); got != want {
+		t.Errorf("got the order %s, want %s", got, want)
+	}
+}
+
 func TestElectInBatches(t *testing.T) {
 	var all []cluster.Partition
 	for id := range int32(600) {
@@ -51,7 +59,11 @@ func TestElectInBatches(t *testing.T) {
 				got = append(got, fmt.Sprintf("%d from %d at %s", len(batch["t"]), batch["t"][0], time.Since(began)))
 				return nil
 			})
-			if want := []string{"250 from 0 at 0s", "250 from 250 at 500ms", "100 from 500 at 1s"}; err != nil || !slices.Equal(got, want) {
+			want := []string{
+				"8 from 0 at 0s", "16 from 8 at 500ms", "32 from 24 at 1s", "64 from 56 at 1.5s", "128 from 120 at 2s",
+				"250 from 248 at 2.5s", "102 from 498 at 3s",
+			}
+			if err != nil || !slices.Equal(got, want) {
 				t.Errorf("got %q, %v, want %q", got, err, want)
 			}
 		})
