@@ -20,7 +20,7 @@ const (
 	// maxBytes is the maximum fetch size. A single larger batch is still returned whole.
 	maxBytes = 4 << 20
 	// endGrace is how long a reader tolerates its offset being beyond the log end. A newly elected leader
-	// learns the high watermark within one follower fetch (replica.fetch.wait.max.ms, 500 ms), and the grace
+	// learns the high watermark within one follower fetch (replica.fetch.wait.max.ms, 500 ms by default), and the grace
 	// period is many times longer.
 	endGrace = 30 * time.Second
 	// maxThrottle caps the pause after a throttled response. It equals the broker's quota window; if a longer

@@ -20,7 +20,7 @@ import (
 
 const (
 	// draftedSettings are the settings for rolling restarts that `ops init` writes into a new stack file.
-	draftedSettings = "replica.fetch.backoff.ms: 50"
+	draftedSettings = "replica.fetch.backoff.ms: 50, replica.fetch.wait.max.ms: 100"
 	// pauseTarget is the target upper bound for the ratio of the producer's latencies with weir to those with Ansible.
 	pauseTarget = 0.5
 	// rollTail extends the measurement beyond a tool's exit, because its last election can still delay records.

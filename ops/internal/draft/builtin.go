@@ -121,7 +121,8 @@ var archivedClasses = regexp.MustCompile(` -XX:SharedArchiveFile=\S+`)
 // containers: by default, each broker allocates 128 MB for log compaction and loads 100 offsets and transaction state
 // partitions at every start.
 var addedSettings = []string{
-	"log.cleaner.dedupe.buffer.size", "offsets.topic.num.partitions", "transaction.state.log.num.partitions", "replica.fetch.backoff.ms",
+	"log.cleaner.dedupe.buffer.size", "offsets.topic.num.partitions", "transaction.state.log.num.partitions",
+	"replica.fetch.backoff.ms", "replica.fetch.wait.max.ms",
 }
 
 // legacySessionSettings are the settings that earlier versions generated for KRaft brokers.

@@ -178,17 +178,15 @@ config:
       diskReserve: {{.}}
 {{- end}}
 {{- end -}}
-{{define "backoff" -}}
-replica.fetch.backoff.ms: 50
-{{- end -}}
 {{define "small" -}}
-log.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 3, transaction.state.log.num.partitions: 3, {{template "backoff"}}
+log.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 3, transaction.state.log.num.partitions: 3, replica.fetch.backoff.ms: 50, replica.fetch.wait.max.ms: 100
 {{- end -}}
 {{define "tuning" -}}
 {{if .}}
       config:
-        # Followers retry sooner after a leader change, which shortens the write pauses of a restart.
-        {{template "backoff"}}
+        # Followers fetch from a new leader sooner, which shortens the write pauses of a restart.
+        replica.fetch.backoff.ms: 50
+        replica.fetch.wait.max.ms: 100
 {{- else}}
       # Tuned for low memory use and fast startup. Remove jvmOptions before benchmarking.
       heap: 512m
