@@ -23,6 +23,9 @@ func (r *run) holdCleanup(ctx context.Context, starting []*NodeState) {
 		if !slices.ContainsFunc(l.Machines, func(m leftover.Machine) bool { return m.On.Machine() == n.Machine }) {
 			l.Machines = append(l.Machines, leftover.Machine{On: n.disk.Machine, Required: true})
 		}
+		if r.Phase != RestoreQuorum { // the interrupted run may have left a hold, for which `ops up` would restart the broker
+			r.admin.Machines().SetHeld(n.disk.Machine, true)
+		}
 	}
 	r.warnOfLeftovers(ctx, l.BeforeStart(ctx))
 }
