@@ -1,7 +1,7 @@
 // Package groups reads classic, consumer, share and streams groups, and defines their lag, for the exporter and for ops.
 //
-// It sends batched requests to all brokers concurrently, so an unresponsive broker hides only the groups that it coordinates
-// and the partitions that it leads. Reading needs only the Describe permission on a group and its topics.
+// It sends batched requests to all brokers concurrently, so an unresponsive broker hides only the groups that it coordinates.
+// Reading needs only the Describe permission on a group and its topics.
 //
 // This package is not part of weir's public API.
 package groups
@@ -9,7 +9,6 @@ package groups
 import (
 	"context"
 	"fmt"
-	"iter"
 	"net"
 	"sync"
 	"time"
@@ -24,8 +23,8 @@ import (
 type Cluster struct {
 	// Brokers has the host:port address of each broker, by ID.
 	Brokers map[int32]string
-	// Leaders has the leader of every partition, or -1 if it is offline.
-	Leaders map[wire.Partition]int32
+	// Topics has the number of partitions of each topic.
+	Topics map[string]int32
 	// Dial returns an authenticated connection.
 	Dial     func(ctx context.Context, address string) (net.Conn, error)
 	ClientID string
@@ -41,7 +40,7 @@ func (c Cluster) PartitionsOf(topic string) (all []wire.Partition) {
 	return all
 }
 
-func (c Cluster) has(p wire.Partition) bool { _, found := c.Leaders[p]; return found }
+func (c Cluster) has(p wire.Partition) bool { return p.ID < c.Topics[p.Topic] }
 
 // maxResponseBytes allows for a batch of groups with about 30,000 committed offsets each.
 const maxResponseBytes = 64 << 20
@@ -81,14 +80,14 @@ func (c Cluster) withConn(ctx context.Context, id int32, f func(*conn) error) er
 	return err
 }
 
-// onEach calls [Cluster.withConn] for the brokers concurrently, and returns the results and the errors by broker.
-func onEach[T any](ctx context.Context, c Cluster, ids iter.Seq[int32], f func(int32, *conn) ([]T, error)) (all []T, failed map[int32]error) {
+// onEach calls [Cluster.withConn] for all brokers concurrently, and returns their groups and the errors by broker.
+func (c Cluster) onEach(ctx context.Context, f func(int32, *conn) ([]Group, error)) (all []Group, failed map[int32]error) {
 	failed = map[int32]error{}
 	var mu sync.Mutex
 	var wg sync.WaitGroup
-	for id := range ids {
+	for id := range c.Brokers {
 		wg.Go(func() {
-			var found []T
+			var found []Group
 			err := c.withConn(ctx, id, func(b *conn) (err error) {
 				found, err = f(id, b)
 				return err
@@ -103,7 +102,7 @@ func onEach[T any](ctx context.Context, c Cluster, ids iter.Seq[int32], f func(i
 		})
 	}
 	wg.Wait()
-	return all, failed
+	return sorted(all), failed
 }
 
 // call sends a request in the newest version that the broker supports, up to maxVersion.

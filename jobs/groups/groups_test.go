@@ -24,7 +24,7 @@ func TestLag_CountsOnlyRetainedRecords(t *testing.T) {
 		{"a share group behind the start", 10, 990, 900, 1000, 100, 890, nil},
 	} {
 		p := newPartition(wire.Partition{}, c.committed, c.shareLag)
-		p.setLog(Log{Earliest: c.earliest, Stable: c.earliest, Latest: c.end})
+		p.setLog(wire.Log{Earliest: c.earliest, Stable: c.earliest, Latest: c.end})
 		if p.Lag != c.lag || p.Expired != c.expired || p.Err != c.err {
 			t.Errorf("%s: got lag %d, expired %d, %v; want %d, %d, %v", c.name, p.Lag, p.Expired, p.Err, c.lag, c.expired, c.err)
 		}
@@ -32,7 +32,7 @@ func TestLag_CountsOnlyRetainedRecords(t *testing.T) {
 }
 
 func TestComplete_ListsConsumedPartitions(t *testing.T) {
-	c := Cluster{Leaders: map[wire.Partition]int32{{Topic: "a"}: 1, {Topic: "a", ID: 1}: 1, {Topic: "b"}: 1, {Topic: "b", ID: 1}: -1}}
+	c := Cluster{Topics: map[string]int32{"a": 2, "b": 2}}
 	onA := newMember("m", "", "", []string{"a"})
 	onA.assign("a", []int32{1})
 	for _, test := range []struct {

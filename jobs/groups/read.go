@@ -54,8 +54,7 @@ func (g Group) Exists() bool { return g.State != Dead || len(g.Partitions) > 0 }
 
 // List returns the name, state, type and coordinator of all groups, sorted by name, and the errors by broker.
 func (c Cluster) List(ctx context.Context) ([]Group, map[int32]error) {
-	all, failed := onEach(ctx, c, maps.Keys(c.Brokers), list)
-	return sorted(all), failed
+	return c.onEach(ctx, list)
 }
 
 func list(id int32, b *conn) (all []Group, _ error) {
@@ -81,16 +80,16 @@ func sorted(all []Group) []Group {
 }
 
 // ReadAll returns the members and committed offsets of all groups, sorted by name, and the errors by broker.
-// [Cluster.AddLag] completes the partitions.
+// [AddLag] completes the partitions.
 func (c Cluster) ReadAll(ctx context.Context) ([]Group, map[int32]error) {
-	all, failed := onEach(ctx, c, maps.Keys(c.Brokers), func(id int32, b *conn) ([]Group, error) {
+	all, failed := c.onEach(ctx, func(id int32, b *conn) ([]Group, error) {
 		listed, err := list(id, b)
 		if err != nil {
 			return nil, err
 		}
 		return listed, c.read(b, listed)
 	})
-	return slices.DeleteFunc(sorted(all), func(g Group) bool { return g.Err == nil && !g.Exists() }), failed
+	return slices.DeleteFunc(all, func(g Group) bool { return g.Err == nil && !g.Exists() }), failed
 }
 
 // Read is like [Cluster.ReadAll] for one group, which need not exist. It also returns the group's Err.

@@ -47,6 +47,41 @@ func Offsets(b *sarama.Broker, request *sarama.OffsetRequest, partitions []Parti
 	return found, failed, nil
 }
 
+// Log holds the offsets of a partition.
+type Log struct {
+	// Earliest is the log start offset, and Latest is the high watermark. Stable is the last stable offset.
+	Earliest, Stable, Latest int64
+}
+
+// Blocked reports whether an open transaction hides records from read_committed consumers.
+func (l Log) Blocked() bool { return l.Stable < l.Latest }
+
+// Logs is like [Offsets] for all offsets of a [Log]. It requests the last stable offsets last, so that records that arrive
+// between the requests do not look like an open transaction.
+func Logs(leader *sarama.Broker, version sarama.KafkaVersion, partitions []Partition) (map[Partition]Log, map[Partition]error, error) {
+	failed := map[Partition]error{}
+	var err error
+	list := func(when int64, isolation sarama.IsolationLevel) (found map[Partition]int64) {
+		if err == nil && len(partitions) > 0 {
+			var rejected map[Partition]error
+			request := sarama.NewOffsetRequest(version)
+			request.IsolationLevel = isolation
+			found, rejected, err = Offsets(leader, request, partitions, when)
+			maps.Copy(failed, rejected)
+		}
+		return found
+	}
+	earliest := list(sarama.OffsetOldest, sarama.ReadUncommitted)
+	latest := list(sarama.OffsetNewest, sarama.ReadUncommitted)
+	logs := map[Partition]Log{}
+	for p, stable := range list(sarama.OffsetNewest, sarama.ReadCommitted) {
+		if failed[p] == nil {
+			logs[p] = Log{earliest[p], min(stable, latest[p]), latest[p]}
+		}
+	}
+	return logs, failed, err
+}
+
 // JoinErrors joins the errors of partitions, in order.
 func JoinErrors(failed map[Partition]error) error {
 	var errs []error

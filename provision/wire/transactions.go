@@ -1,39 +1,6 @@
 package wire
 
-import (
-	"maps"
-
-	"github.com/IBM/sarama"
-)
-
-// Stable holds the offsets up to which consumers can read a partition.
-type Stable struct {
-	// LastStable is the limit for read_committed consumers, and HighWatermark the limit for all others.
-	LastStable, HighWatermark int64
-}
-
-// Blocked reports whether an open transaction hides records from read_committed consumers.
-func (s Stable) Blocked() bool { return s.LastStable < s.HighWatermark }
-
-// StableOffsets is like [Offsets] for both limits. It requests the high watermarks first, so that records that arrive
-// between the two requests do not look like an open transaction.
-func StableOffsets(leader *sarama.Broker, version sarama.KafkaVersion, partitions []Partition) (map[Partition]Stable, map[Partition]error, error) {
-	ends, failed, err := Offsets(leader, sarama.NewOffsetRequest(version), partitions, sarama.OffsetNewest)
-	if err != nil {
-		return nil, nil, err
-	}
-	request := sarama.NewOffsetRequest(version)
-	request.IsolationLevel = sarama.ReadCommitted
-	stable, alsoFailed, err := Offsets(leader, request, partitions, sarama.OffsetNewest)
-	maps.Copy(failed, alsoFailed)
-	found := map[Partition]Stable{}
-	for p, offset := range stable {
-		if end, known := ends[p]; known {
-			found[p] = Stable{min(offset, end), end}
-		}
-	}
-	return found, failed, err
-}
+import "github.com/IBM/sarama"
 
 // OpenTransactions returns a filter for the transactions that have started and are not complete.
 func OpenTransactions() sarama.ListTransactionsRequest {

@@ -2,6 +2,7 @@ package exporter
 
 import (
 	"context"
+	"maps"
 	"net"
 	"time"
 
@@ -20,13 +21,13 @@ type groupPartition struct {
 	partition
 }
 
-// groups returns all groups that the reachable brokers coordinate, active or not, with their lag.
+// groups returns all groups that the reachable brokers coordinate, active or not.
 func (w *watcher) groups(alive []*broker, metadata *sarama.MetadataResponse) []groups.Group {
 	if !w.config.Version.IsAtLeast(sarama.V0_11_0_0) {
 		return nil
 	}
 	c := groups.Cluster{
-		Brokers: map[int32]string{}, Leaders: map[partition]int32{}, ClientID: w.config.ClientID, Timeout: requestTimeout,
+		Brokers: map[int32]string{}, Topics: map[string]int32{}, ClientID: w.config.ClientID, Timeout: requestTimeout,
 		Dial: func(_ context.Context, address string) (net.Conn, error) { return cluster.Dial(address, w.config) },
 	}
 	for i, b := range alive {
@@ -37,14 +38,26 @@ func (w *watcher) groups(alive []*broker, metadata *sarama.MetadataResponse) []g
 		}
 	}
 	for _, t := range metadata.Topics {
-		for _, p := range t.Partitions {
-			c.Leaders[partition{Topic: t.Name, ID: p.ID}] = p.Leader
-		}
+		c.Topics[t.Name] = int32(len(t.Partitions))
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), maxPollTime)
 	defer cancel()
 	all, _ := c.ReadAll(ctx) // weir_broker_up reports a broker that does not respond
-	c.AddLag(ctx, all)
+	return all
+}
+
+// logs returns the offsets of the partitions whose leaders respond.
+func (w *watcher) logs(alive []*broker, led map[int32][]partition) map[partition]wire.Log {
+	if w.settings.Version.IsLegacy() {
+		return nil
+	}
+	all := map[partition]wire.Log{}
+	for _, logs := range queryAll(w, alive, func(b *broker, conn *sarama.Broker) (map[partition]wire.Log, error) {
+		logs, _, err := wire.Logs(conn, w.config.Version, led[b.id])
+		return logs, err
+	}) {
+		maps.Copy(all, logs)
+	}
 	return all
 }
 

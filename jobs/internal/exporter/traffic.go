@@ -41,16 +41,8 @@ type trafficMeter struct {
 	ranks map[string]float64
 }
 
-func (w *watcher) traffic(alive []*broker, metadata *sarama.MetadataResponse, groups throughput.Commits) Traffic {
+func (w *watcher) traffic(alive []*broker, led map[int32][]partition, groups throughput.Commits) Traffic {
 	m, began := &w.meter, time.Now()
-	led := map[int32][]partition{}
-	for _, t := range metadata.Topics {
-		for _, p := range t.Partitions {
-			if p.Leader >= 0 {
-				led[p.Leader] = append(led[p.Leader], partition{Topic: t.Name, ID: p.ID})
-			}
-		}
-	}
 	responded := map[*broker]bool{}
 	for b, logs := range queryAll(w, alive, func(b *broker, conn *sarama.Broker) (map[partition]throughput.Log, error) {
 		return throughput.Observe(conn, w.config.Version, b.id, led[b.id])

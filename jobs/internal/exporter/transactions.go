@@ -21,30 +21,14 @@ type stall struct {
 // overdue returns, by topic, how long a last stable offset has stood still beyond the timeouts of its partition's transactions. A
 // hanging transaction has no timeout. The brokers' PartitionsWithLateTransactionsCount is no alternative, because it uses record
 // timestamps, and so counts any job that reprocesses old events.
-func (w *watcher) overdue(now time.Time, alive []*broker, metadata *sarama.MetadataResponse) map[string]time.Duration {
-	if w.settings.Version.IsLegacy() {
-		return nil
-	}
-	ledBy := map[int32][]partition{}
-	for _, t := range metadata.Topics {
-		for _, p := range t.Partitions {
-			ledBy[p.Leader] = append(ledBy[p.Leader], partition{Topic: t.Name, ID: p.ID})
-		}
-	}
+func (w *watcher) overdue(now time.Time, alive []*broker, logs map[partition]wire.Log) map[string]time.Duration {
 	previous, stalled := w.stalls, map[partition]time.Duration{}
 	w.stalls = map[partition]stall{}
-	for _, found := range queryAll(w, alive, func(b *broker, conn *sarama.Broker) (found map[partition]wire.Stable, err error) {
-		if len(ledBy[b.id]) > 0 {
-			found, _, err = wire.StableOffsets(conn, w.config.Version, ledBy[b.id])
-		}
-		return found, err
-	}) {
-		for p, offsets := range found {
-			if was, known := previous[p]; offsets.Blocked() && known && was.offset == offsets.LastStable {
-				w.stalls[p], stalled[p] = was, now.Sub(was.since)
-			} else if offsets.Blocked() {
-				w.stalls[p] = stall{offsets.LastStable, now}
-			}
+	for p, log := range logs {
+		if was, known := previous[p]; log.Blocked() && known && was.offset == log.Stable {
+			w.stalls[p], stalled[p] = was, now.Sub(was.since)
+		} else if log.Blocked() {
+			w.stalls[p] = stall{log.Stable, now}
 		}
 	}
 	if len(stalled) == 0 {

@@ -26,8 +26,11 @@ func TestOverdue_CountsTimeBeyondTheTimeout(t *testing.T) {
 			b := sarama.NewMockBroker(t, 1)
 			defer b.Close()
 			var offsets []any
-			for _, offset := range []int64{100, c.stable[0], 100, c.stable[1]} {
-				offsets = append(offsets, sarama.NewMockOffsetResponse(t).SetOffset("orders", 0, sarama.OffsetNewest, offset))
+			at := func(when, offset int64) any {
+				return sarama.NewMockOffsetResponse(t).SetOffset("orders", 0, when, offset)
+			}
+			for _, stable := range c.stable {
+				offsets = append(offsets, at(sarama.OffsetOldest, 0), at(sarama.OffsetNewest, 100), at(sarama.OffsetNewest, stable))
 			}
 			list := &sarama.ListTransactionsResponse{}
 			if c.timeout == loading {
@@ -49,10 +52,10 @@ func TestOverdue_CountsTimeBeyondTheTimeout(t *testing.T) {
 			w.config.ApiVersionsRequest, w.brokers[0].id = false, 1
 			metadata, start := &sarama.MetadataResponse{}, time.Now()
 			metadata.AddTopicPartition("orders", 0, 1, nil, nil, nil, sarama.ErrNoError)
-			if got := w.overdue(start, w.brokers, metadata); len(got) > 0 {
+			if got := w.overdue(start, w.brokers, w.logs(w.brokers, byLeader(metadata))); len(got) > 0 {
 				t.Errorf("first poll: got %v, want nothing", got)
 			}
-			if got := w.overdue(start.Add(20*time.Minute), w.brokers, metadata)["orders"]; got != c.want {
+			if got := w.overdue(start.Add(20*time.Minute), w.brokers, w.logs(w.brokers, byLeader(metadata)))["orders"]; got != c.want {
 				t.Errorf("got %s, want %s", got, c.want)
 			}
 		})

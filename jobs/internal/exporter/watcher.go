@@ -11,6 +11,7 @@ import (
 
 	"weir/jobs/clientcert"
 	"weir/jobs/cluster"
+	"weir/jobs/groups"
 	"weir/jobs/throughput"
 )
 
@@ -138,11 +139,13 @@ func (w *watcher) poll(now time.Time) *View {
 	if metadata != nil {
 		w.identify(metadata)
 		v.Cluster, v.OutOfSync = clusterOf(metadata), w.outOfSync(metadata)
-		groups := w.groups(alive, metadata)
-		v.Lags = w.lags(now, groups)
-		v.Traffic = w.traffic(alive, metadata, throughput.CommitsOf(groups))
+		found, led := w.groups(alive, metadata), byLeader(metadata)
+		logs := w.logs(alive, led)
+		groups.AddLag(found, logs, nil) // no metric has the cause of an unknown lag
+		v.Lags = w.lags(now, found)
+		v.Traffic = w.traffic(alive, led, throughput.CommitsOf(found))
 		v.Disks = w.disks(alive)
-		v.Overdue = w.overdue(now, alive, metadata)
+		v.Overdue = w.overdue(now, alive, logs)
 		w.pollClientCertificates(alive, metadata)
 	}
 	w.checkMembers(v, alive)
@@ -188,6 +191,19 @@ func (w *watcher) outOfSync(metadata *sarama.MetadataResponse) map[string]int {
 		}
 	}
 	return counts
+}
+
+// byLeader returns the online partitions by leader, grouped by topic.
+func byLeader(metadata *sarama.MetadataResponse) map[int32][]partition {
+	led := map[int32][]partition{}
+	for _, t := range metadata.Topics {
+		for _, p := range t.Partitions {
+			if p.Leader >= 0 {
+				led[p.Leader] = append(led[p.Leader], partition{Topic: t.Name, ID: p.ID})
+			}
+		}
+	}
+	return led
 }
 
 func clusterOf(metadata *sarama.MetadataResponse) *Cluster {

@@ -8,15 +8,14 @@ import (
 	"weir/jobs/groups"
 	"weir/provision/kafka/cluster"
 	"weir/provision/timeout"
-	"weir/provision/wire"
 )
 
 // Groups returns the reader of the groups of the cluster that view describes.
 func (s *Session) Groups(ctx context.Context, view cluster.View) groups.Cluster {
 	access := s.Access()
-	c := groups.Cluster{Brokers: maps.Clone(view.Brokers), Leaders: map[wire.Partition]int32{}, ClientID: access.Client, Timeout: timeout.Scaled(ctx, queryTimeout)}
+	c := groups.Cluster{Brokers: maps.Clone(view.Brokers), Topics: map[string]int32{}, ClientID: access.Client, Timeout: timeout.Scaled(ctx, queryTimeout)}
 	for _, p := range view.Partitions {
-		c.Leaders[p.Key()] = p.Leader
+		c.Topics[p.Topic]++
 	}
 	c.Dial = func(ctx context.Context, address string) (net.Conn, error) {
 		ctx, cancel := timeout.Limit(ctx, queryTimeout)

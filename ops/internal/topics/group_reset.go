@@ -127,7 +127,7 @@ func (a commands) resetGroup(ctx context.Context, s *connection.Session, r group
 	if err := d.CheckStopped(); err != nil {
 		return err
 	}
-	moves, unchanged, err := d.Plan(ctx, r.target, r.selection)
+	moves, unchanged, err := d.Plan(ctx, s, r.target, r.selection)
 	if err != nil {
 		return fmt.Errorf("group %s: %w", r.name, err)
 	}

@@ -19,7 +19,6 @@ import (
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/transaction"
 	"weir/provision/phrase"
-	"weir/provision/wire"
 )
 
 func (a commands) transactionCommand() *cobra.Command {
@@ -48,13 +47,8 @@ timestamp of the producer's last record. Transactional ids that you may not desc
 		if err != nil {
 			return nil, nil, err
 		}
-		on := transaction.Cluster{Access: s.Access()}
-		topic.FollowLeaders(ctx, view, s.View, func(view cluster.View) error {
-			on.View = view
-			_, failed := on.Offsets(ctx, view.Partitions)
-			return wire.JoinErrors(failed)
-		})
-		all, problems := on.List(ctx, *idle)
+		view, _, _ = topic.Logs(ctx, s, view, func(cluster.Partition) bool { return true }) // waits for changing leaders
+		all, problems := transaction.Cluster{Access: s.Access(), View: view}.List(ctx, *idle)
 		if *hanging {
 			all = slices.DeleteFunc(all, transaction.Transaction.Tracked)
 		}
@@ -170,7 +164,7 @@ func (a commands) abortTransaction(ctx context.Context, k *app.Consent, f app.Fo
 		}
 		fmt.Fprintln(a.Console.Err, "aborted "+what)
 		for _, p := range on.Partitions(t) {
-			text := fmt.Sprintf("%s: the last stable offset is now %d", p, after.Offsets[p.Key()].LastStable)
+			text := fmt.Sprintf("%s: the last stable offset is now %d", p, after.Offsets[p.Key()].Stable)
 			if next, blocked := after.Blocking(p.Key()); blocked {
 				text += fmt.Sprintf(", where %s is still open", next)
 			}

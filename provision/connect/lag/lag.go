@@ -4,8 +4,8 @@
 package lag
 
 import (
+	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -83,25 +83,15 @@ func Ranges(client sarama.Client, selected func(topic string) bool) (map[Partiti
 	}
 	ranges := map[Partition]Range{}
 	for leader, partitions := range byLeader {
-		starts, startErr := offsets(leader, partitions, sarama.OffsetOldest, sarama.ReadCommitted)
-		ends, endErr := offsets(leader, partitions, sarama.OffsetNewest, sarama.ReadCommitted)
-		highs, highErr := offsets(leader, partitions, sarama.OffsetNewest, sarama.ReadUncommitted)
-		if err := errors.Join(startErr, endErr, highErr); err != nil {
-			return nil, err
+		logs, failed, err := wire.Logs(leader, sarama.V0_11_0_0, partitions)
+		if err = cmp.Or(err, wire.JoinErrors(failed)); err != nil {
+			return nil, fmt.Errorf("list offsets on %s: %w", leader.Addr(), err)
 		}
-		for _, p := range partitions {
-			ranges[p] = Range{starts[p], ends[p], highs[p]}
+		for p, l := range logs {
+			ranges[p] = Range{l.Earliest, l.Stable, l.Latest}
 		}
 	}
 	return ranges, nil
-}
-
-func offsets(leader *sarama.Broker, partitions []Partition, which int64, isolation sarama.IsolationLevel) (Positions, error) {
-	found, failed, err := wire.Offsets(leader, &sarama.OffsetRequest{Version: 2, IsolationLevel: isolation}, partitions, which)
-	if err != nil {
-		return nil, fmt.Errorf("list offsets on %s: %w", leader.Addr(), err)
-	}
-	return found, wire.JoinErrors(failed)
 }
 
 // The sizes of a fetch that looks for the next record, and of one that reads all records.

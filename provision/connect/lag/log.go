@@ -118,9 +118,12 @@ func (l *Log) OffsetAt(ctx context.Context, time int64) (offset int64, _ error) 
 		if err != nil {
 			return err
 		}
-		found, err := offsets(leader, []Partition{l.p}, time, sarama.ReadCommitted)
+		found, failed, err := wire.Offsets(leader, &sarama.OffsetRequest{Version: 2, IsolationLevel: sarama.ReadCommitted}, []Partition{l.p}, time)
+		if err != nil {
+			return fmt.Errorf("list offsets on %s: %w", leader.Addr(), err)
+		}
 		offset = found[l.p]
-		return err
+		return wire.JoinErrors(failed)
 	})
 	return offset, err
 }

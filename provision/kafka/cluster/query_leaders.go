@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	"context"
+	"fmt"
 
 	"github.com/IBM/sarama"
 
@@ -34,9 +35,18 @@ func QueryLeaders[T any](ctx context.Context, c *sarama.Config, v View, partitio
 			found[p.Key()] = result
 		} else if led[p.Leader] == nil {
 			failed[p.Key()] = sarama.ErrLeaderNotAvailable
+		} else if err := errs[p.Leader]; err != nil {
+			failed[p.Key()] = fmt.Errorf("the leader (broker %d) did not respond: %w", p.Leader, err)
 		} else {
-			failed[p.Key()] = cmp.Or(responses[p.Leader].failed[p.Key()], errs[p.Leader], error(sarama.ErrIncompleteResponse))
+			failed[p.Key()] = cmp.Or(responses[p.Leader].failed[p.Key()], error(sarama.ErrIncompleteResponse))
 		}
 	}
 	return found, failed
+}
+
+// Logs returns the offsets of each partition, or an error. It requires Describe on the topics.
+func (v View) Logs(ctx context.Context, c *sarama.Config, partitions []Partition) (map[wire.Partition]wire.Log, map[wire.Partition]error) {
+	return QueryLeaders(ctx, c, v, partitions, func(b *sarama.Broker, led []wire.Partition) (map[wire.Partition]wire.Log, map[wire.Partition]error, error) {
+		return wire.Logs(b, c.Version, led)
+	})
 }

@@ -183,5 +183,5 @@ func (c Cluster) AwaitEnd(ctx context.Context, t Transaction) (r Report, _ error
 // partition before the marker is replicated.
 func (r Report) holds(p Partition) bool {
 	first, blocked := r.Blocking(p.Key())
-	return r.Offsets[p.Key()].Blocked() && r.Offsets[p.Key()].LastStable <= p.FirstOffset && (!blocked || first.FirstOffset(p.Key()) >= p.FirstOffset)
+	return r.Offsets[p.Key()].Blocked() && r.Offsets[p.Key()].Stable <= p.FirstOffset && (!blocked || first.FirstOffset(p.Key()) >= p.FirstOffset)
 }

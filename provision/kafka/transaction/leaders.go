@@ -14,14 +14,6 @@ import (
 	"weir/provision/wire"
 )
 
-// Offsets returns the last stable offset and the high watermark of each partition, or an error. It requires Describe on the
-// topics.
-func (c Cluster) Offsets(ctx context.Context, partitions []cluster.Partition) (map[wire.Partition]wire.Stable, map[wire.Partition]error) {
-	return cluster.QueryLeaders(ctx, c.config(ctx), c.View, partitions, func(b *sarama.Broker, led []wire.Partition) (map[wire.Partition]wire.Stable, map[wire.Partition]error, error) {
-		return wire.StableOffsets(b, c.Access.Version, led)
-	})
-}
-
 // producers returns the producers that have an open transaction in each partition.
 func (c Cluster) producers(ctx context.Context, partitions []cluster.Partition) (map[wire.Partition][]sarama.ProducerState, map[wire.Partition]error) {
 	return cluster.QueryLeaders(ctx, c.config(ctx), c.View, partitions, describeProducers)

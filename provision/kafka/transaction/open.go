@@ -18,7 +18,7 @@ import (
 // Report describes the open transactions of some partitions.
 type Report struct {
 	// Offsets has the offsets of each partition, unless Failed has its error.
-	Offsets map[wire.Partition]wire.Stable
+	Offsets map[wire.Partition]wire.Log
 	Failed  map[wire.Partition]error
 	// Transactions has at least one entry for each blocked partition, unless its transactions ended during the query.
 	Transactions []Transaction
@@ -46,7 +46,7 @@ func (r Report) Blocking(at wire.Partition) (first Transaction, found bool) {
 // Open returns the transactions that hide records of the partitions from read_committed consumers. If there are none, it sends
 // only ListOffsets requests.
 func (c Cluster) Open(ctx context.Context, partitions []cluster.Partition) (r Report) {
-	r.Offsets, r.Failed = c.Offsets(ctx, partitions)
+	r.Offsets, r.Failed = c.View.Logs(ctx, c.Access.Config(ctx), partitions)
 	blocked := slices.DeleteFunc(slices.Clone(partitions), func(p cluster.Partition) bool { return !r.Offsets[p.Key()].Blocked() })
 	producers, failed := c.producers(ctx, blocked)
 	tracked, untracked := c.identify(ctx, producers)
@@ -64,7 +64,7 @@ func (c Cluster) Open(ctx context.Context, partitions []cluster.Partition) (r Re
 	}
 	for _, at := range slices.SortedFunc(maps.Keys(failed), wire.Partition.Compare) {
 		r.Transactions = append(r.Transactions, Transaction{State: Unknown, Reason: failed[at].Error(), ProducerID: -1, ProducerEpoch: -1, Coordinator: -1,
-			Partitions: []Partition{{at.Topic, at.ID, r.Offsets[at].LastStable}}})
+			Partitions: []Partition{{at.Topic, at.ID, r.Offsets[at].Stable}}})
 	}
 	r.Transactions = append(r.Transactions, tracked...)
 	return r

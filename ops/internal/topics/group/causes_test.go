@@ -17,7 +17,7 @@ func stable(committed ...int64) observation {
 	g := groups.Group{Name: "billing", State: "Stable"}
 	for id, offset := range committed {
 		g.Partitions = append(g.Partitions, groups.Partition{
-			Partition: wire.Partition{Topic: "t", ID: int32(id)}, Log: groups.Log{Stable: 100, Latest: 100}, Committed: offset, Lag: 100 - max(0, offset),
+			Partition: wire.Partition{Topic: "t", ID: int32(id)}, Log: wire.Log{Stable: 100, Latest: 100}, Committed: offset, Lag: 100 - max(0, offset),
 			Member: &groups.Member{Client: "app`ops down`", Host: "h"},
 		})
 	}

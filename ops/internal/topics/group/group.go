@@ -23,6 +23,7 @@ import (
 	"weir/provision/kafka/cluster"
 	"weir/provision/phrase"
 	"weir/provision/timeout"
+	"weir/provision/wire"
 )
 
 // ErrNoGroup is returned when the group does not exist.
@@ -144,23 +145,16 @@ func Describe(ctx context.Context, s *connection.Session, name string) (Descript
 }
 
 // addLag completes the groups' partitions, and returns the view and the reader that have the current leaders.
-func addLag(ctx context.Context, s *connection.Session, first cluster.View, all []groups.Group) (last cluster.View, c groups.Cluster) {
-	unread := slices.Clone(all)
-	topic.FollowLeaders(ctx, first, s.View, func(view cluster.View) error {
-		for i, g := range unread {
-			all[i].Partitions = slices.Clone(g.Partitions)
+func addLag(ctx context.Context, s *connection.Session, view cluster.View, all []groups.Group) (cluster.View, groups.Cluster) {
+	wanted := map[wire.Partition]bool{}
+	for _, g := range all {
+		for _, p := range g.Partitions {
+			wanted[p.Partition] = true
 		}
-		last, c = view, s.Groups(ctx, view)
-		c.AddLag(ctx, all)
-		var errs []error
-		for _, g := range all {
-			for _, p := range g.Partitions {
-				errs = append(errs, p.Err)
-			}
-		}
-		return errors.Join(errs...)
-	})
-	return last, c
+	}
+	view, logs, failed := topic.Logs(ctx, s, view, func(p cluster.Partition) bool { return wanted[p.Key()] })
+	groups.AddLag(all, logs, failed)
+	return view, s.Groups(ctx, view)
 }
 
 const (
@@ -290,7 +284,7 @@ func describe(g groups.Group, view cluster.View, c groups.Cluster) Description {
 
 func partitionOf(p groups.Partition) Partition {
 	shown := Partition{Topic: p.Topic, ID: p.ID, Committed: p.Committed, Latest: p.Latest, Lag: p.Lag, Expired: p.Expired, Unsubscribed: p.Unsubscribed}
-	if p.Stable < p.Latest {
+	if p.Blocked() {
 		shown.LastStable = new(p.Stable)
 	}
 	if p.Member != nil {

@@ -100,7 +100,7 @@ func (o observation) waits(p groups.Partition) bool {
 // blocked reports whether a partition waited while one transaction stayed open. A consumer that has committed an offset
 // beyond it does not use read_committed.
 func (o observation) blocked(p groups.Partition) bool {
-	open := p.Stable < p.Latest && p.Stable == o.before(p).Stable
+	open := p.Blocked() && p.Stable == o.before(p).Stable
 	return open && o.waits(p) && (p.Position() == p.Stable || p.Position() < p.Stable && o.duration > 0)
 }
 

@@ -10,7 +10,10 @@ import (
 	"time"
 
 	"weir/jobs/groups"
+	"weir/ops/internal/connection"
+	"weir/ops/internal/topics/topic"
 	"weir/provision/hint"
+	"weir/provision/kafka/cluster"
 	"weir/provision/phrase"
 	"weir/provision/wire"
 )
@@ -89,17 +92,21 @@ func (t Target) to(old int64, b bounds) (offset int64, note string, err error) {
 // Plan returns the moves that a reset would make. By default, it covers all partitions of the group's topics, or of the saved
 // offsets. A shift leaves the partitions without a committed offset unchanged, and returns their names. Plan fails if the
 // offsets of any partition cannot be fetched.
-func (d Description) Plan(ctx context.Context, t Target, s Selection) (moves []Move, unchanged []string, err error) {
+func (d Description) Plan(ctx context.Context, session *connection.Session, t Target, s Selection) (moves []Move, unchanged []string, err error) {
 	chosen, err := d.choose(t, s)
 	if err != nil {
 		return nil, nil, err
 	}
-	logs, failed := d.cluster.Logs(ctx, chosen)
+	partitions := d.view.With(func(p cluster.Partition) bool {
+		_, found := slices.BinarySearchFunc(chosen, p.Key(), wire.Partition.Compare)
+		return found
+	})
+	logs, failed := d.view.Logs(ctx, session.Access().Config(ctx), partitions)
 	var at map[wire.Partition]int64
-	if err = wire.JoinErrors(failed); err == nil && t.Time != nil {
-		at, err = d.cluster.OffsetsAt(ctx, chosen, max(0, t.Time.UnixMilli())) // negative times have special meanings
+	if len(failed) == 0 && t.Time != nil {
+		at, failed = topic.Offsets(ctx, session, d.view, partitions, max(0, t.Time.UnixMilli())) // negative times have special meanings
 	}
-	if err != nil {
+	if err := wire.JoinErrors(failed); err != nil {
 		return nil, nil, fmt.Errorf("fetch the offsets: %w", err)
 	}
 	for _, p := range chosen {

@@ -16,7 +16,6 @@ import (
 	"weir/provision/broker"
 	"weir/provision/hint"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/transaction"
 	"weir/provision/timeout"
 	"weir/provision/wire"
 )
@@ -62,32 +61,31 @@ func PlanDeletion(ctx context.Context, s *connection.Session, name string, ids [
 	}
 	partitions = slices.DeleteFunc(partitions, func(p cluster.Partition) bool { return len(ids) > 0 && !slices.Contains(ids, p.ID) })
 	// The ends come first, because a partition without a newer record is cut at its end, and one may arrive at any time.
-	ends, failed := transaction.Cluster{Access: s.Access(), View: view}.Offsets(ctx, partitions)
-	starts, noStart := Offsets(ctx, s, view, partitions, Earliest)
+	logs, failed := view.Logs(ctx, s.Access().Config(ctx), partitions)
 	var newer map[Partition]int64
 	var noNewer map[Partition]error
 	if !before.IsZero() {
 		newer, noNewer = Offsets(ctx, s, view, partitions, max(0, before.UnixMilli())) // negative times have special meanings
 	}
-	if err := cmp.Or(wire.JoinErrors(failed), wire.JoinErrors(noStart), wire.JoinErrors(noNewer)); err != nil {
+	if err := cmp.Or(wire.JoinErrors(failed), wire.JoinErrors(noNewer)); err != nil {
 		return d, fmt.Errorf("cannot fetch the offsets: %w", err)
 	}
 	d = Deletion{Topic: name, UnreadBy: map[string]int64{}, topicID: partitions[0].TopicID}
 	for _, p := range partitions {
-		start, end, cut := starts[p.Key()], ends[p.Key()], offset
+		log, cut := logs[p.Key()], offset
 		if first, byTime := newer[p.Key()]; byTime && first >= 0 {
-			cut = min(first, end.HighWatermark)
+			cut = min(first, log.Latest)
 		} else if byTime {
-			cut = end.HighWatermark
+			cut = log.Latest
 		}
-		if cut > end.HighWatermark {
-			return d, fmt.Errorf("offset %d is beyond the end of %s, which is %d", cut, p, end.HighWatermark)
-		} else if cut > end.LastStable && cut > start {
-			return d, hint.Wrap(fmt.Errorf("%s has an open transaction at offset %d, and no read_committed consumer has read past it", p, end.LastStable),
+		if cut > log.Latest {
+			return d, fmt.Errorf("offset %d is beyond the end of %s, which is %d", cut, p, log.Latest)
+		} else if cut > log.Stable && cut > log.Earliest {
+			return d, hint.Wrap(fmt.Errorf("%s has an open transaction at offset %d, and no read_committed consumer has read past it", p, log.Stable),
 				"delete only the records before it, or wait until it has ended; see `ops transaction list`")
 		}
-		d.Partitions = append(d.Partitions, Cut{p.ID, start, max(start, cut), end.HighWatermark})
-		d.Records += max(0, cut-start)
+		d.Partitions = append(d.Partitions, Cut{p.ID, log.Earliest, max(log.Earliest, cut), log.Latest})
+		d.Records += max(0, cut-log.Earliest)
 	}
 	return d, nil
 }

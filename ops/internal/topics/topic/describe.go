@@ -3,7 +3,6 @@ package topic
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -20,9 +19,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/internaltopic"
-	"weir/provision/kafka/transaction"
 	"weir/provision/phrase"
-	"weir/provision/wire"
 )
 
 // Description describes one topic in detail. Its JSON form is stable: fields are only ever added.
@@ -78,17 +75,10 @@ func Describe(ctx context.Context, s *connection.Session, name string) (Descript
 	}
 	d := Description{Name: name, Internal: internaltopic.Reserved(name), MaxReplicas: cluster.MaxReplicas(partitions)}
 	sizes, sizeErrs, unknown := permittedSizes(ctx, s, view)
-	var earliest map[Partition]int64
-	var ends map[Partition]wire.Stable
-	var noStart, failed map[Partition]error
-	FollowLeaders(ctx, view, s.View, func(view cluster.View) error {
-		if now := view.Of(name); len(now) > 0 {
-			partitions = now
-		}
-		earliest, noStart = Offsets(ctx, s, view, partitions, Earliest)
-		ends, failed = transaction.Cluster{Access: s.Access(), View: view}.Offsets(ctx, partitions)
-		return errors.Join(wire.JoinErrors(noStart), wire.JoinErrors(failed))
-	})
+	current, logs, failed := Logs(ctx, s, view, func(p cluster.Partition) bool { return p.Topic == name })
+	if partitions = current.Of(name); len(partitions) == 0 {
+		return Description{}, current.NoTopic(name)
+	}
 	d.Problems, d.Unknown = problems(s.Cluster, view, sizeErrs), unknown
 	if d.Config, err = Config(ctx, s, view, name); s.IsClient() && connection.IsDenied(err) {
 		d.Unknown = append(d.Unknown, "settings (requires DescribeConfigs on topic "+name+")")
@@ -97,11 +87,10 @@ func Describe(ctx context.Context, s *connection.Session, name string) (Descript
 	}
 	for _, p := range partitions {
 		at := p.Key()
-		state := State{ID: p.ID, Leader: p.Leader, Replicas: p.Replicas, ISR: p.ISR, Bytes: sizeOf(p, sizes),
-			Earliest: offsetOrUnknown(earliest, at), Latest: -1}
-		if end, known := ends[at]; known {
-			if state.Latest = end.HighWatermark; end.Blocked() {
-				state.LastStable = &end.LastStable
+		state := State{ID: p.ID, Leader: p.Leader, Replicas: p.Replicas, ISR: p.ISR, Bytes: sizeOf(p, sizes), Earliest: -1, Latest: -1}
+		if log, known := logs[at]; known {
+			if state.Earliest, state.Latest = log.Earliest, log.Latest; log.Blocked() {
+				state.LastStable = &log.Stable
 			}
 		}
 		if p.Offline() {
@@ -119,13 +108,6 @@ func Describe(ctx context.Context, s *connection.Session, name string) (Descript
 		d.Declared, d.Unknown = nil, append(d.Unknown, unknownDeclarations)
 	}
 	return d, nil
-}
-
-func offsetOrUnknown(offsets map[Partition]int64, at Partition) int64 {
-	if n, ok := offsets[at]; ok {
-		return n
-	}
-	return -1
 }
 
 // compare compares the topic with its declaration and fills in Declared and Drift.

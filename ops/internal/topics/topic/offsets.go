@@ -25,15 +25,25 @@ func Offsets(ctx context.Context, s *connection.Session, view cluster.View, part
 	})
 }
 
-// The limits of [FollowLeaders]. The brokers normally learn of a new leader within a fraction of a second.
+// Logs returns the offsets or an error for each selected partition, and the view that has their current leaders.
+func Logs(ctx context.Context, s *connection.Session, view cluster.View, selected func(cluster.Partition) bool) (last cluster.View, logs map[Partition]wire.Log, failed map[Partition]error) {
+	followLeaders(ctx, view, s.View, func(view cluster.View) error {
+		last = view
+		logs, failed = view.Logs(ctx, s.Access().Config(ctx), view.With(selected))
+		return wire.JoinErrors(failed)
+	})
+	return last, logs, failed
+}
+
+// The limits of [followLeaders]. The brokers normally learn of a new leader within a fraction of a second.
 const (
 	leaderChangeTimeout = 3 * time.Second
 	leaderChangePause   = 200 * time.Millisecond
 )
 
-// FollowLeaders calls read, and repeats it with a new view while it reports that a leader has changed. read keeps its own results
+// followLeaders calls read, and repeats it with a new view while it reports that a leader has changed. read keeps its own results
 // and errors.
-func FollowLeaders(ctx context.Context, view cluster.View, refresh func(context.Context) (cluster.View, error), read func(cluster.View) error) {
+func followLeaders(ctx context.Context, view cluster.View, refresh func(context.Context) (cluster.View, error), read func(cluster.View) error) {
 	for deadline := time.Now().Add(timeout.Scaled(ctx, leaderChangeTimeout)); ; {
 		err := read(view)
 		changed := errors.Is(err, sarama.ErrNotLeaderForPartition) || errors.Is(err, sarama.ErrOffsetNotAvailable)

@@ -24,7 +24,7 @@ func TestFollowLeaders(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var reads int32
 			refresh := func(context.Context) (cluster.View, error) { return cluster.View{Controller: reads}, nil }
-			FollowLeaders(t.Context(), cluster.View{}, refresh, func(v cluster.View) error {
+			followLeaders(t.Context(), cluster.View{}, refresh, func(v cluster.View) error {
 				if reads++; v.Controller == c.settled {
 					return nil
 				}
