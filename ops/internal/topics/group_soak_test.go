@@ -46,7 +46,11 @@ func TestGroups_MatchKafkaTools_Soak(t *testing.T) {
 				if kind == "classic" || kind == "consumer" {
 					t.Run(kind+" leaves a topic", func(t *testing.T) { l.testLeftTopic(t, kind) })
 				}
+				if kind == "streams" {
+					t.Run("streams partition without a commit", l.testAssignedWithoutCommit)
+				}
 			}
+			t.Run("backlog without a commit", l.testBacklogWithoutCommit)
 			t.Run("endless rebalance", l.testEndlessRebalance)
 		})
 	}
@@ -296,6 +300,30 @@ func (l groupLab) testLeftTopic(t *testing.T, kind string) {
 	l.expect(t, fmt.Sprintf("group delete %s -y --topic %s", name, left), "1 offset of group")
 	l.awaitGroup(t, name, func(d group.Description) bool { return len(d.Partitions) == 1 })
 	l.java(t, "stop one")
+}
+
+func (l groupLab) testAssignedWithoutCommit(t *testing.T) {
+	l.newTopic(t, "words", 5, 0)
+	l.java(t, "start streams counter counter-a words")
+	defer l.java(t, "stop counter-a")
+	described := l.awaitGroup(t, "counter", func(d group.Description) bool {
+		return isStable(d) && d.Members[0].Assigned == 4 && slices.ContainsFunc(d.Partitions, func(p group.Partition) bool { return p.Topic == "words" && p.Committed == 5 })
+	})
+	var listed []group.Description
+	l.decode(t, "group describe --observe 0 counter", &described)
+	l.decode(t, "group lag counter", &listed)
+	for _, d := range []group.Description{described, listed[0]} {
+		uncommitted := slices.ContainsFunc(d.Partitions, func(p group.Partition) bool { return p.Topic == "words" && p.ID == 1 && p.Committed < 0 })
+		if len(d.Partitions) != 4 || !uncommitted || slices.ContainsFunc(d.Partitions, func(p group.Partition) bool { return !strings.HasPrefix(p.Member, "counter-a") }) {
+			t.Errorf("got %+v, want 2 input and 2 repartition partitions, all with their member, and no commit for words-1", d.Partitions)
+		}
+	}
+}
+
+func (l groupLab) testBacklogWithoutCommit(t *testing.T) {
+	l.newTopic(t, "unread", 10, 1000)
+	l.expect(t, "group reset stopped --topic unread:0 --to-latest -y", "reset 1 offset")
+	await(t, func() error { return l.checkMetric("stopped", "unread", "1000") })
 }
 
 func (l groupLab) testEndlessRebalance(t *testing.T) {

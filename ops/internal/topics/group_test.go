@@ -92,6 +92,8 @@ func (b realBroker) testPartitionsWithoutCommit(t *testing.T) {
 	})
 	produce(t, b.newClient(t), "grow", 2, 1000)
 	b.expect(t, "group describe g --observe 0", "lag 1000", "grow-2     -          1000  1000", "cause: the group has no members, and 1000 records are waiting in grow-2")
+	b.expect(t, "group lag", "grow-1     -          0     0", "grow-2     -          1000  1000")
+	b.expect(t, "group reset g --to-earliest --dry-run", "grow-1", "grow-2", "would reset 3 offsets of group g")
 	b.expect(t, "group reset g --to-latest --dry-run", "would reset 3 offsets of group g, which skips 1000 records")
 	b.expect(t, "group reset g --shift=-4 --dry-run", "stay unchanged: grow-1", "reset 1 offset of group g, which skips 0 records and reprocesses 4")
 	b.expect(t, "group reset g --topic grow:1 --to-earliest --dry-run", "grow-1", "reset 1 offset")
@@ -154,6 +156,7 @@ func (b realBroker) testBlockedGroup(t *testing.T) {
 	b.join(t, "rc", "tx")
 	b.expect(t, "group describe rc --observe 1s", "lag 1001", "last stable offset 0", `cause: transaction "stuck", open for `,
 		"blocks read_committed consumers in tx-0 at offset 0; its timeout is 10m0s", "`ops transaction describe stuck`")
+	b.expect(t, "topic describe tx", "partition 0 has an open transaction: read_committed consumers stop at the last stable offset, 0;")
 }
 
 // testGroupPermissions describes the groups of the earlier subtests as a user who gets one permission after another.
