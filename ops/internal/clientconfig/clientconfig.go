@@ -20,6 +20,7 @@ import (
 	"weir/provision/broker/login"
 	"weir/provision/hint"
 	"weir/provision/kafka/listener"
+	"weir/provision/properties"
 )
 
 // Config holds a client's bootstrap servers and credentials.
@@ -56,6 +57,9 @@ func loadFile(path, servers string) (c Config, err error) {
 	s, err := parse(text)
 	if err == nil {
 		c, err = s.config(filepath.Dir(path), servers)
+	}
+	if errors.Is(err, listener.ErrInvalidJAAS) {
+		err = fmt.Errorf("line %d: %w", properties.LineOf(text, jaasConfig), err)
 	}
 	if err != nil && path != "" {
 		err = fmt.Errorf("%s: %w", path, err)

@@ -86,8 +86,12 @@ func (p *parser) advance() token {
 }
 
 func (p *parser) fail(expected string) {
-	if p.err == nil {
+	switch {
+	case p.err != nil:
+	case p.inFile:
 		p.err = fmt.Errorf("line %d: expected %s", p.token.line, expected)
+	default: // only the caller knows the line of a setting
+		p.err = fmt.Errorf("expected %s", expected)
 	}
 }
 

@@ -2,6 +2,7 @@ package listener
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -14,11 +15,14 @@ func LoginSetting(mechanism, user, password string) string {
 	return jaas.Module{Class: jaas.Class(mechanism), Flag: "required", Options: map[string]string{"username": user, "password": password}}.String()
 }
 
+// ErrInvalidJAAS is returned for a syntax error in sasl.jaas.config.
+var ErrInvalidJAAS = errors.New("invalid sasl.jaas.config")
+
 // loginOptions returns the options of a sasl.jaas.config value.
 func loginOptions(setting string) (map[string]string, error) {
 	m, err := jaas.ParseSetting(setting)
 	if err != nil {
-		return nil, fmt.Errorf("invalid sasl.jaas.config: %w", err)
+		return nil, fmt.Errorf("%w: %w", ErrInvalidJAAS, err)
 	}
 	return m.Options, nil
 }
