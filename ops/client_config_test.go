@@ -253,6 +253,7 @@ func (f clientFixture) testCommands(t *testing.T) {
 		{"transaction list" + shop, exit.OK, "no transactions found"},
 		{"transaction abort billing-1 --yes" + shop, exit.Failed, "billing-1.* Describe on that transactional id"},
 
+		{"console producer team.a" + owner, exit.Failed, "hint: ask the cluster's operator to create it or, if you have the Create permission, run ops topic create --client-config owner team.a"},
 		{"topic create team.a --partitions 1 --config segment.ms=700000000 --yes" + owner, exit.OK, "without the stack, weir cannot check.*topic team.a created"},
 		{"topic create team.a --yes" + owner, exit.Failed, "already exists.*ops topic describe --client-config owner team.a"},
 		{"topic create team.b --dry-run" + tuner, exit.Failed, "missing permission: Create on topic team.b"},

@@ -57,6 +57,7 @@ type ConsumeOptions struct {
 type reader struct {
 	ConsumeOptions
 	out        io.Writer
+	isClient   bool
 	partitions map[int32]*partitionState
 	read       int
 	lastAny    time.Time
@@ -76,7 +77,7 @@ func Consume(ctx context.Context, s *connection.Session, r ConsumeOptions, out i
 	if err != nil {
 		return 0, err
 	}
-	run := &reader{ConsumeOptions: r, out: out, partitions: map[int32]*partitionState{}}
+	run := &reader{ConsumeOptions: r, out: out, isClient: s.IsClient(), partitions: map[int32]*partitionState{}}
 	reading, stop := context.WithCancel(ctx)
 	defer stop()
 	events, err := run.open(reading, client, consumer)
@@ -90,7 +91,7 @@ func Consume(ctx context.Context, s *connection.Session, r ConsumeOptions, out i
 func (r *reader) open(ctx context.Context, client sarama.Client, consumer sarama.Consumer) (<-chan event, error) {
 	partitions, err := timeout.Bounded(ctx, func() ([]int32, error) { return client.Partitions(r.Topic) })
 	if errors.Is(err, sarama.ErrUnknownTopicOrPartition) {
-		return nil, noTopic(client, r.Topic)
+		return nil, noTopic(client, r.Topic, r.isClient)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("topic %s: %w", r.Topic, err)

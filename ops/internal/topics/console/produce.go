@@ -76,12 +76,16 @@ type writer struct {
 }
 
 // noTopic returns the error for an unknown topic, suggesting a similar name if there is one.
-func noTopic(client sarama.Client, name string) error {
+func noTopic(client sarama.Client, name string, isClient bool) error {
 	topics, _ := client.Topics() // the metadata was just fetched, so an error is unlikely
 	if near := problem.Nearest(name, topics); near != "" {
 		return fmt.Errorf("topic %s does not exist; did you mean %s?", name, near)
 	}
-	return hint.Wrap(fmt.Errorf("topic %s does not exist", name), "to create it, run `ops topic create %s`", name)
+	next := "to create it"
+	if isClient {
+		next = "ask the cluster's operator to create it or, if you have the Create permission"
+	}
+	return hint.Wrap(fmt.Errorf("topic %s does not exist", name), "%s, run `ops topic create %s`", next, name)
 }
 
 // Produce writes each line of in as a record with acks=all. At the first record that fails or cannot be parsed,
@@ -103,7 +107,7 @@ func Produce(ctx context.Context, s *connection.Session, w ProduceOptions, in io
 	}
 	partitions, err := timeout.Bounded(ctx, func() ([]int32, error) { return admin.Partitions(w.Topic) })
 	if errors.Is(err, sarama.ErrUnknownTopicOrPartition) {
-		return Written{}, noTopic(admin, w.Topic)
+		return Written{}, noTopic(admin, w.Topic, s.IsClient())
 	}
 	if err != nil {
 		return Written{}, fmt.Errorf("topic %s: %w", w.Topic, err)
