@@ -57,6 +57,7 @@ func TestClientConfig_WithJVM(t *testing.T) {
 	f.addUser(t, "shop", access.ACL{Resource: access.Topic, Name: "orders", Operation: access.Read}, access.ACL{Resource: access.Group, Name: "shop", Operation: access.Read})
 	f.addUser(t, "owner", access.ACL{Resource: access.Topic, Name: "team.", Prefix: true, Operation: "All"})
 	f.addUser(t, "tuner", access.ACL{Resource: access.Topic, Name: "team.a", Operation: "AlterConfigs"}, access.ACL{Resource: access.Topic, Name: "team.", Prefix: true, Operation: access.Describe})
+	f.addUser(t, "admin", access.ACL{Resource: access.Cluster, Name: "kafka-cluster", Operation: "All"}, access.ACL{Resource: access.Topic, Name: "team.b", Operation: access.Describe})
 	t.Run("password without SASLprep", func(t *testing.T) { // through sarama, as for jobs and ops doctor
 		check(t, f.Admin.Access().LogIn(t.Context(), f.Passwords, broker.Login{User: "shop", Password: clientPassword, Mechanism: access.SCRAM512, Authority: f.CA}))
 	})
@@ -265,6 +266,10 @@ func (f clientFixture) testCommands(t *testing.T) {
 		{"topic delete team.a --yes" + tuner, exit.Failed, "missing permission: Delete on topic team.a"},
 		{"topic describe team.a" + tuner, exit.OK, "2 partitions.*segment.ms=700000000"},
 		{"topic delete team.a --yes" + owner, exit.OK, "2 offsets, size unknown.*topic team.a deleted"},
+
+		{"topic create team.b --partitions 1 --config segment.ms=700000000 --yes" + owner, exit.OK, "topic team.b created"},
+		{"topic delete orders --yes --client-config admin", exit.Failed, "missing permission: Describe on topic orders"},
+		{"topic delete team.b --yes --client-config admin", exit.OK, "topic team.b deleted"},
 	} {
 		if _, all, code := runOps(t, "a\nb\n", c.line); code != c.code || !regexp.MustCompile("(?s)"+c.want).MatchString(all) {
 			t.Errorf("ops %s: got exit code %d, want %d and %q", c.line, code, c.code, c.want)

@@ -35,7 +35,7 @@ func (s *Session) RequireOnTopic(ctx context.Context, topic string, operations .
 	}
 	allowed, hidden := resp.Topics[0].TopicAuthorizedOperations, IsDenied(resp.Topics[0].Err)
 	missing := slices.DeleteFunc(slices.Clone(operations), func(operation string) bool {
-		return !hidden && (allowed <= 0 || allowed&(1<<access.OperationCode(operation)) != 0) // a broker need not report them
+		return !hidden && (allowed <= 0 || includes(allowed, operation)) // a broker need not report them
 	})
 	implies := func(operation string) bool {
 		return slices.Contains([]string{access.Read, access.Write, "Delete", "Alter"}, operation)
@@ -47,4 +47,19 @@ func (s *Session) RequireOnTopic(ctx context.Context, topic string, operations .
 		return broker.MissingPermission("topic "+topic, missing...)
 	}
 	return nil
+}
+
+// HasAllOnCluster reports whether a client may perform every operation that Kafka lists for the cluster. The list never has
+// Delete, which Kafka's tools grant on the cluster only as part of All.
+func (s *Session) HasAllOnCluster(ctx context.Context) bool {
+	resp, err := QueryAny(ctx, s, s.BrokerAddresses(), func(b *sarama.Broker) (*sarama.DescribeClusterResponse, error) {
+		return b.DescribeCluster(&sarama.DescribeClusterRequest{IncludeClusterAuthorizedOperations: true})
+	})
+	listed := []string{"Create", "Alter", access.Describe, "ClusterAction", "DescribeConfigs", "AlterConfigs", "IdempotentWrite"}
+	return err == nil && !slices.ContainsFunc(listed, func(operation string) bool { return !includes(resp.ClusterAuthorizedOperations, operation) })
+}
+
+// includes reports whether a response's authorized operations have an operation.
+func includes(authorized int32, operation string) bool {
+	return authorized&(1<<access.OperationCode(operation)) != 0
 }

@@ -15,6 +15,7 @@ import (
 	"weir/ops/internal/ui/table"
 	"weir/provision/hint"
 	"weir/provision/inventory"
+	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/internaltopic"
 	"weir/provision/phrase"
 	"weir/provision/rollout"
@@ -46,8 +47,12 @@ func (a commands) deleteTopicCommand() *cobra.Command {
 }
 
 func (a commands) deleteTopic(ctx context.Context, s *connection.Session, k *app.Consent, name string) error {
+	remove := (*cluster.Admin).Delete
 	if err := s.RequireOnTopic(ctx, name, "Delete"); err != nil { // the deletion starts by unsetting the topic's retention
-		return err
+		if !s.IsKRaft() || !s.HasAllOnCluster(ctx) { // KRaft also accepts Delete on the cluster (ControllerApis.deleteTopics)
+			return err
+		}
+		remove = (*cluster.Admin).DeleteWithSettings // a deny ACL may still apply
 	}
 	d, err := topic.Describe(ctx, s, name)
 	if err != nil {
@@ -76,7 +81,7 @@ func (a commands) deleteTopic(ctx context.Context, s *connection.Session, k *app
 			return err
 		}
 		defer admin.Close()
-		if err := admin.Delete(ctx, name); err != nil {
+		if err := remove(admin, ctx, name); err != nil {
 			return err
 		}
 		gone := func(ctx context.Context) error {

@@ -260,10 +260,11 @@ func (a *Admin) Delete(ctx context.Context, name string) error {
 	if a.registry != nil {
 		return a.registry.Delete(ctx, name)
 	}
-	return a.deleteClean(ctx, name, func(ctx context.Context) error { return a.delete(ctx, name) })
+	return a.deleteClean(ctx, name, func(ctx context.Context) error { return a.DeleteWithSettings(ctx, name) })
 }
 
-func (a *Admin) delete(ctx context.Context, name string) error {
+// DeleteWithSettings is like [Admin.Delete], but does not unset the topic's settings first, so a denial changes nothing.
+func (a *Admin) DeleteWithSettings(ctx context.Context, name string) error {
 	return a.change(ctx, "deleting topic "+name, func(_ sarama.Client, admin sarama.ClusterAdmin) error {
 		if err := admin.DeleteTopic(name); !errors.Is(err, sarama.ErrUnknownTopicOrPartition) {
 			return err
