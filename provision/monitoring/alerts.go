@@ -169,7 +169,7 @@ var otherAlerts = []Alert{
 	},
 	{
 		Name: "LagGrows", Expr: `weir_group_lag_seconds > 60 and delta(weir_group_lag_seconds[5m]) > 0`, For: 15 * time.Minute, Severity: component.Warning,
-		Description: "Consumer group {{ $labels.group }} is {{ $value | humanizeDuration }} behind on {{ $labels.topic }} and its lag is growing. Its consumers are stalled or too slow.",
+		Description: "Consumer group {{ $labels.group }} is {{ $value | humanizeDuration }} behind on {{ $labels.topic }}, and its oldest unread record keeps aging. Its consumers are stopped, stalled or too slow.",
 		Next:        "ops group describe {{ $labels.group }}",
 		Runbook:     "docs/runbooks.md#a-consumer-group-is-lagging",
 	},

@@ -336,6 +336,15 @@ func TestAlerts_SurviveLossOfExporter(t *testing.T) {
 	}, Alerts: []expectedAt{{At: a.For.String(), Name: a.Name, Alerts: cause{value: "7", labels: map[string]string{"instance": "c"}}.fires(a)}}}})
 }
 
+// Both groups have a constant lag in records. One keeps pace with its producers, and the other has stopped, so its records will expire.
+func TestAlerts_ConstantLagFiresOnlyWithoutProgress(t *testing.T) {
+	a := alertOf(t, "LagGrows")
+	promtool(t, []ruleTest{{Name: "constant", Interval: step.String(), Series: []series{
+		{`weir_group_lag_records{group="steady",topic="t"}`, "50x60"}, {`weir_group_lag_seconds{group="steady",topic="t"}`, strings.Repeat("300 301 299 ", 20) + "300"},
+		{`weir_group_lag_records{group="stopped",topic="t"}`, "50x60"}, {`weir_group_lag_seconds{group="stopped",topic="t"}`, "0+30x60"},
+	}, Alerts: []expectedAt{{At: "30m", Name: a.Name, Alerts: cause{value: "30m 0s", labels: map[string]string{"group": "stopped", "topic": "t"}}.fires(a)}}}})
+}
+
 // A recovery elects leaders after 10 minutes, and another unclean election follows after 30 minutes.
 func TestAlerts_IgnoreElectionsOfQuorumRecovery(t *testing.T) {
 	a := alertOf(t, "UncleanElection")
