@@ -23,9 +23,21 @@ import (
 
 // app returns the context of an ops command in the session's project.
 func (r *run) app() *app.App {
-	return &app.App{
+	a := &app.App{
 		Console: &ui.Console{In: r.terminal, Interactive: true, Out: stdout{r.terminal}, Err: r.terminal, Live: true, Now: time.Now},
 		Stack:   stackName, Dir: r.dir, Network: network{r.world}, Operate: r.operate,
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.apps = append(r.apps, a)
+	return a
+}
+
+// clearApps lets the garbage collector free a run that has ended. Cobra keeps the completion function of every flag
+// in a global map, and those functions refer to the command's context.
+func (r *run) clearApps() {
+	for _, a := range r.apps {
+		*a = app.App{}
 	}
 }
 

@@ -3,8 +3,10 @@ package simulator
 import (
 	"context"
 	"runtime"
+	"strings"
 	"testing"
 	"testing/synctest"
+	"weak"
 
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/simulator/model"
@@ -23,6 +25,25 @@ func TestScale_RoundTripsGrowLinearly(t *testing.T) {
 		if a.requests == 0 || b.scripts > a.scripts*maxGrowth || b.requests > a.requests*maxGrowth {
 			t.Errorf("%s: got %+v with %d brokers and %+v with %d, want at most %d times as many", name, a, small, b, large, maxGrowth)
 		}
+	}
+}
+
+// A search of thousands of scenarios would otherwise need gigabytes.
+func TestScale_FinishedScenarioIsFreed(t *testing.T) {
+	for _, actions := range []string{"heap up", "roll", "balance", "enable-maintenance", "recover", "renew"} {
+		t.Run(actions, func(t *testing.T) {
+			s, err := play(t, strings.Fields("plain:1 "+actions))
+			if err != nil || s.misfired {
+				t.Fatalf("the scenario has not run: %v", err)
+			}
+			world := weak.Make(s.world)
+			for range 3 { // a sync.Pool keeps its items for two collections
+				runtime.GC()
+			}
+			if world.Value() != nil {
+				t.Error("the scenario's model is still reachable")
+			}
+		})
 	}
 }
 

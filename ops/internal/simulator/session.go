@@ -19,6 +19,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 	"github.com/rcrowley/go-metrics"
 
+	"weir/ops/internal/app"
 	"weir/ops/internal/simulator/model"
 	"weir/ops/internal/up/plan"
 	"weir/provision/inventory"
@@ -128,6 +129,8 @@ type run struct {
 	*terminal
 	// dir holds the project while the command runs.
 	dir string
+	// apps holds the contexts of the command lines.
+	apps []*app.App
 	// applies is true if the command applies the stack file, and repairs if it restores the applied one. updating is true
 	// once the engine has begun an update.
 	applies, repairs, updating bool
@@ -231,6 +234,7 @@ func (s *session) execute(t *testing.T, c command, at interruption, snapshot fun
 		cancel()
 		time.Sleep(time.Minute) // lets abandoned requests time out, because a bubble must end all its goroutines
 	})
+	r.clearApps()
 	if killed != nil {
 		*s = *killed
 	} else {
