@@ -357,15 +357,6 @@ func (c change) canStop(i slot, strict bool) func(*world) error {
 	}
 }
 
-// interrupt stops a process on weir's behalf. Only with one or two voters may that take the majority, which the gate announces.
-func (w *world) interrupt(i slot) error {
-	had := w.isMajority(w.count(voter | running))
-	if w.stop(i); had && w.voters() > 2 && !w.isMajority(w.count(voter|running)) {
-		return fmt.Errorf("stopping node %d takes the majority", i)
-	}
-	return nil
-}
-
 // differs reports whether applying the declaration changes or removes an installed process. New bootstrap controllers
 // restart only the observers of a cluster in combined mode.
 func (c change) differs(w *world, i slot) bool {

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"weir/provision/kafka/quorum/quorumtest"
 )
 
 // This file has a model of Kafka's quorum, small enough to enumerate. driver_test.go drives it with the planner, and
@@ -170,30 +172,45 @@ func (w *world) machinesWith(all facts) (set uint8) {
 	return set
 }
 
-// perform applies an action of the planner. It returns an error if Kafka would reject it, or if it could let two quorums form.
-// Kafka's voter sets overlap as long as a leader changes one voter at a time, each under the ID of its own directory.
+// quorum returns the state in which the rules for a step are checked.
+func (w *world) quorum() (q quorumtest.Quorum) {
+	for i, p := range w.processes {
+		r := quorumtest.Replica{ID: slot(i), Directory: currentDirectory}
+		if p.has(voter) {
+			q.Voters = append(q.Voters, r)
+		}
+		if p.has(staleVoter) {
+			q.Voters = append(q.Voters, quorumtest.Replica{ID: r.ID, Directory: oldDirectory})
+		}
+		if p.has(controls | running) {
+			q.Running = append(q.Running, r)
+		}
+		if p.has(controls | following) {
+			q.Following = append(q.Following, r)
+		}
+	}
+	return q
+}
+
+// perform applies an action of the planner. It returns an error if that is illegal.
 func (w *world) perform(step Step) error {
-	p := &w.processes[step.ID]
+	p, q, r := &w.processes[step.ID], w.quorum(), quorumtest.Replica{ID: step.ID, Directory: step.Directory}
 	switch step.Kind {
 	case AddVoter:
-		if !p.has(following|controls) || p.facts&(voter|staleVoter) != 0 || step.Directory != currentDirectory {
-			return fmt.Errorf("node %d cannot be added", step.ID)
-		}
 		p.facts |= voter | ownVote
+		return q.AddVoter(r)
 	case RemoveVoter:
-		if w.voters() == 1 || !(p.has(voter) && step.Directory == currentDirectory || p.has(staleVoter) && step.Directory == oldDirectory) {
-			return fmt.Errorf("node %d cannot be removed", step.ID)
-		}
-		if p.facts &^= voter | staleVoter; !w.isMajority(w.count(voter | running)) {
-			return fmt.Errorf("the voters have no majority without node %d", step.ID)
-		}
-	case ClearVote:
-		if p.has(voter) {
-			return fmt.Errorf("voter %d could vote twice in one epoch", step.ID)
-		}
-		p.facts &^= ownVote
+		p.facts &^= voter | staleVoter
+		return q.RemoveVoter(r)
 	}
-	return nil
+	p.facts &^= ownVote
+	return q.ClearVote(quorumtest.Replica{ID: step.ID, Directory: currentDirectory})
+}
+
+// interrupt stops a process on weir's behalf. It returns an error if that is illegal.
+func (w *world) interrupt(i slot) error {
+	defer w.stop(i)
+	return w.quorum().Stop(quorumtest.Replica{ID: i, Directory: currentDirectory})
 }
 
 const currentDirectory, oldDirectory = "current", "old"

@@ -67,8 +67,10 @@ func (w *World) applyStep(m *machine, rest string, stdin io.Reader) (err error) 
 		case "enable":
 			m.unit(target).enabled = true
 		case "stop":
+			w.checkStop(m.unit(target).node)
 			w.disable(m, target)
 		case "restart":
+			w.checkStop(m.unit(target).node)
 			w.stopUnit(m, target)
 			w.startUnit(m, target)
 		case "start":

@@ -79,11 +79,12 @@ func (s *state) hasNeededMajorities() bool {
 	}
 	_, electable := s.nextLeader()
 	return !slices.ContainsFunc(s.nodes(), func(n *node) bool {
-		return len(n.zooKeeper) > 0 && !electable || n.isBroker && !n.inZooKeeperMode() && !s.hasMajority()
+		return len(n.zooKeeper) > 0 && !electable || n.needsQuorum() && !s.hasMajority()
 	})
 }
 
 func (s script) stopController() error {
+	s.checkStop(s.machine.unit(kafka.ControllerUnit).node)
 	s.stopUnit(s.machine, kafka.ControllerUnit)
 	s.machine.unit(kafka.ControllerUnit).enabled = false
 	return nil

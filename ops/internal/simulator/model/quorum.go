@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"weir/provision/kafka"
+	"weir/provision/kafka/quorum/quorumtest"
 )
 
 // leader returns the active controller, or nil.
@@ -256,9 +257,7 @@ func (c call) addVoter(r *kmsg.AddRaftVoterRequest) kmsg.Response {
 		response.ErrorCode, response.ErrorMessage = requestTimedOut, kmsg.StringPtr("Aborted add voter operation, because the voter is unreachable or lagging")
 	default:
 		c.mutate(Mutation{Text: fmt.Sprint("add voter ", v.id)}, func() {
-			if !slices.ContainsFunc(c.nodes(), func(n *node) bool { return n.controller && n.disk() != nil && n.key() == v.replicaKey }) {
-				c.violate(Membership, "node %d was added as a voter, but runs no controller with that directory", v.id)
-			}
+			c.checkTransition(quorumtest.Quorum.AddVoter, v.replicaKey)
 			c.cluster.voters = append(c.cluster.voters, v)
 			c.cluster.committed++
 			c.replicateMetadata()
@@ -276,6 +275,7 @@ func (c call) removeVoter(r *kmsg.RemoveRaftVoterRequest) kmsg.Response {
 		response.ErrorCode, response.ErrorMessage = voterNotFound, kmsg.StringPtr("the voter cannot be removed from the set of voters")
 	default:
 		c.mutate(Mutation{Text: fmt.Sprint("remove voter ", key.id)}, func() {
+			c.checkTransition(quorumtest.Quorum.RemoveVoter, key)
 			c.cluster.voters = slices.DeleteFunc(c.cluster.voters, func(v voter) bool { return v.replicaKey == key })
 			c.cluster.committed++
 			c.replicateMetadata()

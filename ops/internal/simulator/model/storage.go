@@ -13,6 +13,7 @@ import (
 
 	"weir/provision/broker"
 	"weir/provision/kafka"
+	"weir/provision/kafka/quorum/quorumtest"
 )
 
 // This file has the scripts of package storage. A node has one log directory, which never moves.
@@ -127,10 +128,8 @@ func (s script) highWatermarks() {
 }
 
 func (s script) clearOwnVote() error {
-	if _, d := s.logDir(); d != nil {
-		if d.ownVote && s.cluster.voter(replicaKey{d.node, d.directory}) != nil {
-			s.violate(Membership, "the vote of voter %d was cleared", d.node)
-		}
+	if _, d := s.logDir(); d != nil && d.ownVote {
+		s.checkTransition(quorumtest.Quorum.ClearVote, replicaKey{d.node, d.directory})
 		d.ownVote = false
 	}
 	return nil

@@ -201,9 +201,8 @@ const (
 	Durability   Invariant = "no acknowledged record is lost"
 	Availability Invariant = "weir keeps the minimum ISR and a majority"
 	FullISR      Invariant = "a registered broker stops only while every partition has a full ISR"
-	// Membership and Availability are the rules for the steps of the planner in the enumeration of package quorum.
-	Membership Invariant = "only a running controller becomes a voter, and a voter keeps its vote"
-	Unmodeled  Invariant = "the model covers every script and request"
+	Transition   Invariant = "every step is legal in the enumeration of package quorum"
+	Unmodeled    Invariant = "the model covers every script and request"
 )
 
 // Violation is a broken invariant.
