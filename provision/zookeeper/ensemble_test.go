@@ -67,6 +67,19 @@ func TestCanStop(t *testing.T) {
 	}
 }
 
+func TestCanStop_DepartingMemberWaitsForNewServerLists(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		stay, old := []int{1, 2, 3}, []int{1, 2, 3, 4}
+		for _, list := range [][]int{old, stay} {
+			e := ensembleOf(stay, map[int]fakeMember{1: {mode: Follower, list: stay}, 2: {mode: Follower, list: list}, 3: {mode: Leader, list: old}, 4: {mode: Follower, list: old}})
+			err := e.CanStop(t.Context(), "m4")
+			if waits := err != nil && strings.Contains(err.Error(), "before m4 is removed"); waits != (len(list) == len(old)) || !waits && err != nil {
+				t.Errorf("a follower has the server list %v: got %v", list, err)
+			}
+		}
+	})
+}
+
 func TestCanStop_SuggestsStoppingOnlyHungMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := ensembleOf([]int{1, 2, 3}, map[int]fakeMember{1: {mode: "silent"}, 2: {}, 3: {mode: Leader}})

@@ -31,11 +31,12 @@ var mutatedFiles = []string{
 // condition is the condition of an if statement or of a case that refuses or waits.
 type condition struct {
 	// name does not change when lines move. start and end are offsets in the file.
-	name, file       string
-	line, start, end int
+	name, file string
+	position   token.Position
+	start, end int
 }
 
-func (c condition) id() string { return fmt.Sprint(c.file, ":", c.line) }
+func (c condition) id() string { return c.position.String() }
 
 // rank orders a sample, which therefore keeps its members when other conditions change.
 func (c condition) rank(seed uint64) string {
@@ -46,7 +47,7 @@ var (
 	// checkCall matches the call of a function that evaluates the cluster.
 	checkCall = regexp.MustCompile(`\b([cC]heck|[mM]ay|[cC]an|refuse)([A-Z]\w*)?\(`)
 	// newRefusal matches a statement that creates an error or a finding.
-	newRefusal = regexp.MustCompile(`\bwait\(|errors\.New\(|fmt\.Errorf\(|hint\.Wrap\(|backoff\.Permanent\(|Error\{|Reason\{|\berr[A-Z]\w*|\.Add\(.*"`)
+	newRefusal = regexp.MustCompile(`\b(wait|stranded|NotVoter)\(|Kind: Refuse|\.Await = append|errors\.New\(|fmt\.Errorf\(|hint\.Wrap\(|backoff\.Permanent\(|Error\{|Reason\{|\berr[A-Z]\w*|\.Add\(.*"`)
 	// failedCall matches a condition that only passes on an error.
 	failedCall = regexp.MustCompile(`\b\w*([eE]rr|failed)(\(\))? != nil`)
 )
@@ -104,7 +105,7 @@ func conditionsIn(t *testing.T, file string) (all []condition) {
 		if init != nil {
 			name = text(init) + "; " + name
 		}
-		all = append(all, condition{fmt.Sprintf("%s %s: %s", path.Dir(file), function, name), file, positions.Position(cond.Pos()).Line, offset(cond.Pos()), offset(cond.End())})
+		all = append(all, condition{fmt.Sprintf("%s %s: %s", path.Dir(file), function, name), file, positions.Position(cond.Pos()), offset(cond.Pos()), offset(cond.End())})
 	}
 	ast.Inspect(parsed, func(n ast.Node) bool {
 		switch n := n.(type) {
@@ -114,8 +115,10 @@ func conditionsIn(t *testing.T, file string) (all []condition) {
 			consider(n.Init, n.Cond, n.Body.List)
 		case *ast.SwitchStmt:
 			for _, s := range n.Body.List {
-				if c := s.(*ast.CaseClause); n.Tag == nil && len(c.List) == 1 {
-					consider(nil, c.List[0], c.Body)
+				if c := s.(*ast.CaseClause); n.Tag == nil {
+					for _, cond := range c.List {
+						consider(nil, cond, c.Body)
+					}
 				}
 			}
 		}

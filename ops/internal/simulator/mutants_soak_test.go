@@ -95,7 +95,30 @@ func TestMutants_Soak(t *testing.T) {
 	}
 }
 
+// TestMutants_Planner_Soak disables every refusal and wait of the quorum's planner in turn. Its own tests must notice each.
+func TestMutants_Planner_Soak(t *testing.T) {
+	planner := slices.DeleteFunc(conditions(t), func(c condition) bool { return path.Dir(c.file) != plannerDir })
+	if len(planner) == 0 {
+		t.Fatalf("%s has no conditions", plannerDir)
+	}
+	b := &mutantBuilds{overlay: overlay(t, planner), dir: t.TempDir()}
+	tests := func(id string) ([]byte, error) {
+		return b.command(t, plannerDir, id, "-test.failfast", "-events=1").CombinedOutput()
+	}
+	if out, err := tests("none"); err != nil {
+		t.Fatalf("the tests fail without a mutant: %v\n%s", err, out)
+	}
+	for _, c := range planner {
+		if _, err := tests(c.id()); err == nil {
+			t.Errorf("%s (%s): %s", c.id(), c.name, survived)
+		} else {
+			t.Logf("%s (%s): found", c.id(), c.name)
+		}
+	}
+}
+
 const (
+	plannerDir   = "provision/kafka/quorum"
 	simulatorDir = "ops/internal/simulator"
 	// replaying precedes each scenario in the output of replayUntilViolation, which a panic may end.
 	replaying = "replaying: "

@@ -48,7 +48,11 @@ var remedies = []remedy{
 		return []string{"up"}
 	}},
 	{regexp.MustCompile("`ops topic elect --unclean"), (*session).giveLeader},
-	{regexp.MustCompile("declare the broker on m([0-9]+) again|add a machine with replaces: m([0-9]+), or"), (*session).keepMachine},
+	{regexp.MustCompile("declare the node on (m[0-9]+(?:, m[0-9]+)*) again"), (*session).redeclare},
+	{regexp.MustCompile("add a machine with replaces: m([0-9]+), or"), (*session).keepMachine},
+	{regexp.MustCompile("stop it with `ops exec (m[0-9]+) --root -- systemctl stop"), func(_ *session, match []string) []string {
+		return []string{"stop:" + match[1] + " up"}
+	}},
 	edit("declare its current roles", func(f *stackFile, applied stackFile) { *f = applied }),
 	edit("restore the zookeeper section", func(f *stackFile, _ stackFile) { f.metadata = inBoth }),
 	edit("restore kafka.tls", func(f *stackFile, _ stackFile) { f.tls = true }),
@@ -122,14 +126,35 @@ func (s *session) keepBrokers(match []string) []string {
 
 // keepMachine declares a removed broker again. If its machine is lost, the next run of ops up leads to its replacement.
 func (s *session) keepMachine(match []string) []string {
-	n, _ := strconv.Atoi(match[1] + match[2])
+	n, _ := strconv.Atoi(match[1])
 	// Without another machine, the drain cannot succeed while a second broker is stopped.
 	lacksBrokers := strings.Contains(s.last.warnings, "not enough brokers") && s.actions[len(s.actions)-2] == "wait"
-	if match[1] == "" && !strings.Contains(s.last.warnings, "cannot drain brokers") && !lacksBrokers {
+	if !strings.Contains(s.last.warnings, "cannot drain brokers") && !lacksBrokers {
 		return []string{"wait up"} // ops up runs the drain, which has failed because brokers were still starting
 	}
 	s.log("(the operator follows %q)", match[0])
 	s.file.brokers = slices.Compact(slices.Sorted(slices.Values(append(slices.Clone(s.file.brokers), n))))
+	return []string{"up"}
+}
+
+// redeclare declares removed nodes again, next to the controllers that were to replace them.
+func (s *session) redeclare(match []string) []string {
+	s.log("(the operator follows %q)", match[0])
+	for _, name := range machineName.FindAllString(match[1], -1) {
+		n, _ := strconv.Atoi(name[1:])
+		controlled := func(f stackFile) bool {
+			return slices.ContainsFunc(f.controllers, func(original int) bool { now, _ := f.current(original); return now == n })
+		}
+		switch successor := s.file.successors[n]; {
+		case !controlled(s.applied) && !slices.ContainsFunc(s.history, controlled):
+			s.file.brokers = slices.Compact(slices.Sorted(slices.Values(append(slices.Clone(s.file.brokers), n))))
+		case successor != 0:
+			s.file = s.file.withSuccessor(n, 0)
+			s.file.controllers = append(slices.Clip(s.file.controllers), successor)
+		default:
+			s.file.controllers = append(slices.Clip(s.file.controllers), n)
+		}
+	}
 	return []string{"up"}
 }
 

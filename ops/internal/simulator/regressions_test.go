@@ -181,6 +181,10 @@ var regressions = map[string]string{
 	"a restart loads the key store that an earlier run has written":       "vault:9 replace:m5 renew@40:m6 repair",
 	"a former voter's old directory does not block a role change":         "plain:1 empty:m1 wait start>kill up wait controller:m4 up succeeds",
 	"a controller starts before the broker that knows no other":           "plain:1 controller:m4 remove_voter>kill up wait stop:m4 stop:m1 start:m1 wait up succeeds",
+	"a removed controller that the quorum needs is started":               "dedicated:1 replace:m6 stop:m6 wait add_voter>kill up destroy-disks:m5 wait up refused=controller_on_m6 repair",
+	"an uninstalled controller with a needed vote returns":                "dedicated:1 replace:m6 add_voter>kill up reinstall:m6 destroy-disks:m5 wait up refused=node_on_m6_again repair",
+	"an uninstalled broker with a needed vote returns":                    "plain:1 add up drain remove put>kill up reinstall:m5 destroy-disks:m2 wait up refused=node_on_m5_again repair",
+	"a broker that knows no remaining controller is stopped":              "plain:1 controller:m4 3*remove_voter>kill up revert 2*add_voter>kill up wait stop:m4 wait up prints=systemctl_stop repair",
 }
 
 func TestRegressions(t *testing.T) {

@@ -36,7 +36,7 @@ func (c Change) checkQuorumSurvives(ctx context.Context, roll rolling.Roll) erro
 		case missing == 0 && i == 0 && !c.hadOtherVoters(was):
 			return nil
 		case 2*missing < len(controllers): // a controller that only another declaration has may be a voter too
-			return c.checkMajority(ctx, roll, controllers)
+			return c.checkMajority(ctx, roll)
 		}
 	}
 	all := slices.Concat(controllers, c.inspectNodes(ctx, roll, oldest, false))
@@ -61,29 +61,12 @@ func (c Change) checkQuorumSurvives(ctx context.Context, roll rolling.Roll) erro
 }
 
 // checkMajority refuses a change if the quorum is down and a missing controller prevents a majority. That happens if the quorum
-// has fewer voters than declared controllers, or needs a dedicated controller that the change removes and would not start.
-func (c Change) checkMajority(ctx context.Context, roll rolling.Roll, controllers []storage.Observation) error {
-	down := hasLeader(ctx, roll)
-	if down == nil {
+// has fewer voters than declared controllers, or needs a controller that the change removes and would not start.
+func (c Change) checkMajority(ctx context.Context, roll rolling.Roll) error {
+	if hasLeader(ctx, roll) == nil {
 		return nil
 	}
-	if err := c.nodes().CheckVoters(ctx); err != nil {
-		return err
-	}
-	staying := slices.DeleteFunc(slices.Clone(controllers), func(d storage.Observation) bool {
-		_, stays := c.Hosts[d.Machine]
-		return !stays || !d.Records
-	})
-	possible := map[int32]bool{} // halfway through a change, the controllers of several declarations vote
-	for _, was := range c.previousSpecs() {
-		for _, id := range votersOf(was) {
-			possible[id] = true
-		}
-	}
-	if c.Spec.HasDedicated() && len(withoutMetadata(controllers)) > 0 && 2*len(staying) <= len(possible) {
-		return remedy.For(remedy.StartNodes).Wrap(fmt.Errorf("cannot remove a controller without an active controller, because another one has no metadata: %w", down))
-	}
-	return nil
+	return c.nodes().CheckVoters(ctx, func(id int32) bool { return !c.declaresNode(id) })
 }
 
 // nodes returns the nodes of the last update that finished, and the nodes that unfinished updates have added.
@@ -132,29 +115,14 @@ func withoutMetadata(dirs []storage.Observation) (machines []string) {
 // machine that cannot be inspected is assumed to have its metadata, unless the change cannot wait for it to return:
 // because it removes the machine, or switches the listeners.
 func (c Change) inspectNodes(ctx context.Context, roll rolling.Roll, was kafka.Spec, controllers bool) []storage.Observation {
-	type node struct {
-		machine   string
-		id        int32
-		dedicated bool
-	}
-	var nodes []node
-	for _, b := range was.Brokers {
-		if _, votes := votersOf(was)[b.Machine]; (votes && !was.HasDedicated()) == controllers {
-			nodes = append(nodes, node{b.Machine, b.ID, false})
-		}
-	}
-	for _, q := range was.Controllers {
-		if controllers {
-			nodes = append(nodes, node{q.Machine, q.ID, true})
-		}
-	}
-	return parallel.Map(nodes, func(n node) storage.Observation {
-		_, stays := c.Hosts[n.machine]
-		disk := storage.BrokerDisk(roll.Disks[n.machine].Machine, was.ConfigFile(), was.LogDirs(n.machine))
-		if n.dedicated {
+	nodes := slices.DeleteFunc(was.Nodes(), func(n kafka.Node) bool { return n.IsController() != controllers })
+	return parallel.Map(nodes, func(n kafka.Node) storage.Observation {
+		_, stays := c.Hosts[n.Machine]
+		disk := storage.BrokerDisk(roll.Disks[n.Machine].Machine, was.ConfigFile(), was.LogDirs(n.Machine))
+		if !n.IsBroker() {
 			disk = storage.ControllerDisk(was, disk.Machine)
 		}
-		dir, err := disk.Observe(ctx, n.id)
+		dir, err := disk.Observe(ctx, n.ID)
 		if err != nil {
 			dir.Records = !dir.Unreachable || stays && !switchesListeners(c.Spec, was)
 		}

@@ -43,7 +43,8 @@ func (c Change) startup(ctx context.Context, roll rolling.Roll, choose func(cont
 	if len(c.Departures) == 0 && !(roles.Change{Spec: c.Spec, Previous: previous, Roll: roll}).Differs(ctx, nil) {
 		return nil
 	}
-	if nodes := c.stopped(ctx); len(nodes) > 0 && c.nodes().CheckVoters(ctx) == nil {
+	removed := func(int32) bool { return false } // the departing nodes start too
+	if nodes := c.stopped(ctx); len(nodes) > 0 && c.nodes().CheckVoters(ctx, removed) == nil {
 		return &Startup{c, roll, choose, nodes}
 	}
 	return nil

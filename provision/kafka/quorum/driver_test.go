@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"math/bits"
 	"slices"
+
+	"weir/provision/kafka/remedy"
 )
 
 // This file stands in for the fleet, its gates and the operator. It decides when to consult the planner, in the order in which
-// they do. The simulator tests their real code.
+// they do. The simulator tests their real code. This fleet is less careful: it uninstalls a stopped node without any gate.
 
 // task is the next part of a run. It is chosen in one state, and may be performed in a later one, after a fault. It then passes
 // its gates again, and returns errBlocked if one of them waits. Any other error is a violation.
@@ -25,13 +27,10 @@ var (
 	metadataLost = task{name: "no broker has its data, or no controller can be given the metadata"}
 )
 
-// These tasks are known gaps, for which weir prints no remedy. Each takes at least two events.
+// These remedies must not be needed after a single event, unless the cluster had only one controller.
 const (
-	// The fleet uninstalls a departing voter that is already stopped before it has left the quorum, so another fault can make
-	// the quorum depend on it.
-	redeclare = "the operator declares an uninstalled voter again"
-	// A running broker whose bootstrap controllers are all gone looks like one that is still starting, so a run waits for it.
-	stopStranded = "the operator stops a node that cannot find the quorum"
+	redeclare    = "the operator declares an uninstalled voter again"
+	stopStranded = "the operator stops a broker that cannot find the quorum"
 )
 
 var revert = task{"the operator reverts a refused change", func(w *world) error { w.reverted = !w.reverted; return nil }}
@@ -51,16 +50,6 @@ func sequence(name string, parts ...func(*world) error) task {
 
 // choose returns the next task. It has no memory, so every state is also the start of a resumed run.
 func (c change) choose(w *world) task {
-	t := c.chooseRun(w)
-	for i := slot(0); i < c.slots() && t.do != nil && w.hasLeader(); i += 2 {
-		if next, p := *w, w.processes[i]; p.has(running) && !p.has(following) && (t.do(&next) == errBlocked || next == *w) {
-			return task{stopStranded, func(w *world) error { w.stop(i); return nil }}
-		}
-	}
-	return t
-}
-
-func (c change) chooseRun(w *world) task {
 	declared, _ := c.layouts(w)
 	for i := range c.slots() {
 		if w.processes[i].has(off) && (declared[i/2] != '-' || !w.hasLeader()) {
@@ -92,23 +81,35 @@ func (w *world) powerOn(machine slot) {
 // restoreQuorum follows the remedies for a quorum without a leader.
 func (c change) restoreQuorum(w *world) task {
 	var s State
+	declared, _ := c.layouts(w)
 	for i := range c.slots() {
 		if next := *w; next.start(i) {
 			return task{"the operator starts a node", func(w *world) error { w.start(i); return nil }}
 		}
-		n := Node{ID: i, Machine: machineNames[i/2]}
+		is, _ := declared.role(i)
+		n := Node{ID: i, Machine: machineNames[i/2], Abandoned: !is && !w.processes[i].has(running)}
 		if w.processes[i].has(records) {
 			n.Directory = currentDirectory
 		}
 		s.Nodes = append(s.Nodes, n)
 	}
-	if s.Voters = c.observe(w).Voters; len(s.Lost()) == 0 {
-		if i := slices.IndexFunc(w.processes[:], func(p process) bool { return p.has(voter) && !p.has(installed) }); i >= 0 {
-			return task{redeclare, func(w *world) error {
-				w.processes[i] = process{w.processes[i].facts | installed | controls, c.from.controllers() | c.to.controllers()}
-				w.start(slot(i))
+	observed := c.observe(w)
+	s.Voters = observed.Voters
+	if lost, abandoned := s.Lost(); len(lost) == 0 {
+		for _, n := range s.Nodes {
+			p := w.processes[n.ID]
+			install := func(w *world) error {
+				w.processes[n.ID] = process{w.processes[n.ID].facts | installed | controls, c.from.controllers() | c.to.controllers()}
+				w.start(n.ID)
 				return nil
-			}}
+			}
+			switch _, controller := declared.role(n.ID); {
+			case !p.has(voter) || p.has(installed):
+			case n.Abandoned && slices.Contains(abandoned, n.Machine):
+				return task{redeclare, install}
+			case controller && !slices.ContainsFunc(observed.Nodes, func(n Node) bool { return n.Mismatched }): // a role change needs a leader
+				return task{"install a voter whose removal was reverted", install}
+			}
 		}
 		return task{"the quorum is down, but not lost", func(*world) error { return errBlocked }}
 	}
@@ -200,7 +201,7 @@ func (c change) changeRoles(s State, p Plan) task {
 		}
 		return sequence("restore a broker", append(parts, admit(p.Restore[0])...)...)
 	case len(p.Await) > 0:
-		return task{"await a broker", func(*world) error { return errBlocked }}
+		return task{"await a broker", func(w *world) error { return timeOut(c.observe(w).Await()) }}
 	case len(p.Join) > 0:
 		return anyOf("join a controller", p.Join, admit)
 	case len(p.Refresh) > 0:
@@ -328,11 +329,26 @@ func (c change) reach(goal func(*world, *State) Goal) func(*world) error {
 		case Done:
 			return nil
 		case Wait, Refuse:
-			return errBlocked
+			return timeOut(step)
 		default:
 			return w.perform(step)
 		}
 	}
+}
+
+// strandedError is the end of a wait whose remedy is to stop a broker. The model has no time, so every wait times out.
+type strandedError struct {
+	error
+	broker slot
+}
+
+func (e strandedError) Unwrap() error { return e.error }
+
+func timeOut(step Step) error {
+	if step.Remedy.Action == remedy.StopBroker {
+		return strandedError{errBlocked, brokerOn(step.Remedy.Machines[0])}
+	}
+	return errBlocked
 }
 
 // canStop is the gate before a restart: full ISRs, and cluster.View.CanStopController. If strict is true, one of two

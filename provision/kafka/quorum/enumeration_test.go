@@ -5,6 +5,8 @@ import (
 	"flag"
 	"fmt"
 	"iter"
+	"maps"
+	"math/bits"
 	"slices"
 	"strings"
 	"testing"
@@ -22,7 +24,7 @@ var changes = []change{
 	// Brokers get or lose the controller role.
 	{"vb", "bv"}, {"vbb", "vvv"}, {"vvvb", "vvbv"}, {"vvvbb", "vvvvv"},
 	// The cluster moves between combined mode and dedicated controllers.
-	{"v", "x"}, {"v-", "bc"}, {"vvb", "xbb"}, {"vv", "xx"}, {"vvv", "xxx"}, {"vvv-", "bbbc"}, {"vvv---", "bbbccc"}, {"vvv-", "xxbc"},
+	{"v", "x"}, {"v-", "bc"}, {"vvb", "xbb"}, {"vv", "xx"}, {"vvv", "xxx"}, {"vvv-", "bbbc"}, {"vvb-", "bbbc"}, {"vvv---", "bbbccc"}, {"vvv-", "xxbc"},
 }
 
 // events yields the states after each fault or edit. An edit takes effect in the next run, and a fault also in the current one.
@@ -97,7 +99,12 @@ func (e *exploration) add(w world, parent int32, cause string) error {
 		if e.tasks[t.name]++; t.do == nil {
 			return nil
 		}
-		if err := t.do(&w); err != nil {
+		err := t.do(&w)
+		if stranded, is := errors.AsType[strandedError](err); is {
+			t.name, err = stopStranded, w.interrupt(stranded.broker)
+			e.tasks[t.name]++
+		}
+		if err != nil {
 			return e.failure(at, fmt.Errorf("%s: %w", t.name, err))
 		}
 		w.settle()
@@ -136,8 +143,6 @@ func (e *exploration) failure(at int32, err error) error {
 	return fmt.Errorf("%w\n  after: %s\n  in: %s", err, strings.Join(path, "; "), e.visits[at].world)
 }
 
-func (e *exploration) gaps() int { return e.tasks[redeclare] + e.tasks[stopStranded] }
-
 // explore checks all states that are reachable with the given number of events.
 func explore(c change, events int) (*exploration, error) {
 	e := &exploration{change: c, index: map[world]int32{}, tasks: map[string]int{}}
@@ -147,8 +152,8 @@ func explore(c change, events int) (*exploration, error) {
 		for ; begin < end && err == nil; begin++ {
 			err = e.expand(int32(begin))
 		}
-		if n == 1 && err == nil && e.gaps() > 0 {
-			err = fmt.Errorf("one event leads to a known gap: %v", e.tasks)
+		if n == 1 && err == nil && bits.OnesCount8(c.from.controllers()) > 1 && e.tasks[redeclare]+e.tasks[stopStranded] > 0 {
+			err = fmt.Errorf("one event needs the operator's help: %v", e.tasks)
 		}
 	}
 	return e, err
@@ -157,16 +162,22 @@ func explore(c change, events int) (*exploration, error) {
 // From every state, no step takes the majority or lets a second quorum form, and the steps and remedies reach the declaration
 // unless the metadata is lost.
 func TestEnumeration(t *testing.T) {
-	states, lost, gaps := 0, 0, 0
+	tasks, states := map[string]int{}, 0
 	for _, pair := range changes {
 		for _, c := range slices.Compact([]change{pair, {pair.to, pair.from}}) {
 			t.Run(string(c.from+" to "+c.to), func(t *testing.T) {
 				e, err := explore(c, *maxEvents)
-				if states, lost, gaps = states+len(e.visits), lost+e.tasks[metadataLost.name], gaps+e.gaps(); err != nil {
+				for name, n := range e.tasks {
+					tasks[name] += n
+				}
+				if states += len(e.visits); err != nil {
 					t.Error(err)
 				}
 			})
 		}
 	}
-	t.Logf("%d states with at most %d events, of which %d have lost the metadata and %d are in a known gap", states, *maxEvents, lost, gaps)
+	t.Logf("%d states with at most %d events", states, *maxEvents)
+	for _, name := range slices.Sorted(maps.Keys(tasks)) {
+		t.Logf("%7d %s", tasks[name], name)
+	}
 }

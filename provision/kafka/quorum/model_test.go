@@ -210,6 +210,9 @@ func (w *world) perform(step Step) error {
 // interrupt stops a process on weir's behalf. It returns an error if that is illegal.
 func (w *world) interrupt(i slot) error {
 	defer w.stop(i)
+	if !w.processes[i].has(running | controls) {
+		return nil
+	}
 	return w.quorum().Stop(quorumtest.Replica{ID: i, Directory: currentDirectory})
 }
 

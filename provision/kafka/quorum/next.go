@@ -58,13 +58,19 @@ type Step struct {
 	// ID is the node that an action applies to, and Directory identifies the voter that is added or removed.
 	ID        int32
 	Directory string
-	// Reason explains a wait or a refusal. Only a refusal has a Remedy.
+	// Reason explains a wait or a refusal. Every refusal has a Remedy, and so does a wait that may never end.
 	Reason string
 	Remedy remedy.Remedy
 }
 
 func wait(format string, args ...any) Step {
 	return Step{Kind: Wait, Reason: fmt.Sprintf(format, args...)}
+}
+
+// stranded returns a wait for a running broker that does not fetch from the leader. Its bootstrap controllers may all be gone,
+// but it may also be starting, or be cut off and unsafe to stop, so the operator decides.
+func stranded(n Node, format string, args ...any) Step {
+	return Step{Kind: Wait, Reason: fmt.Sprintf(format, args...), Remedy: remedy.For(remedy.StopBroker, n.Machine)}
 }
 
 // NotVoter returns the refusal to work with a declared controller that is not a voter.
@@ -118,6 +124,8 @@ func (s State) admit(n Node, maxFetchAge time.Duration) Step {
 	switch {
 	case !current && n.Mismatched:
 		return wait("node %d on %s does not have the controller role yet", n.ID, n.Machine)
+	case !current && !n.Failed && n.Broker && !n.Stopped && !s.fetches(n.ID):
+		return stranded(n, "node %d on %s has not caught up with the quorum leader yet", n.ID, n.Machine)
 	case n.Failed, current && (!voter.CaughtUp || voter.Behind > maxFetchAge), !current && !ready:
 		return wait("node %d on %s has not caught up with the quorum leader yet", n.ID, n.Machine)
 	case current:

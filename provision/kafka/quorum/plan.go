@@ -65,7 +65,9 @@ func (s State) Plan() Plan {
 	} else {
 		// New controllers are observers too, and would know only each other.
 		isolated := !slices.ContainsFunc(s.Nodes, func(n Node) bool { return n.Controller && s.follows(n.ID) })
-		p.Changes, p.Retire = (len(p.Refresh) > 0 || isolated) && s.mayStrand(), nil
+		// A broker that has outlived the removed controllers cannot be refreshed.
+		outlived := s.History.RemovedController && s.Await().Remedy.Action == remedy.StopBroker && !slices.ContainsFunc(s.Former(), func(r Replica) bool { return r.CaughtUp })
+		p.Changes, p.Retire = (len(p.Refresh) > 0 || isolated || outlived) && s.mayStrand(), nil
 	}
 	if !p.Changes {
 		return Plan{ClearVotes: p.ClearVotes}
@@ -73,8 +75,18 @@ func (s State) Plan() Plan {
 	return p
 }
 
-// Starting returns the machines of [Plan.Await], even if no other work is left.
-func (s State) Starting() []string { return s.work().Await }
+// Await returns the wait for a broker in [Plan.Await], even if no other work is left.
+func (s State) Await() Step {
+	starting := s.work().Await
+	if n, found := find(s.Nodes, func(n Node) bool {
+		return n.Broker && slices.Contains(starting, n.Machine) && !s.fetches(n.ID) && !s.follows(n.ID)
+	}); found {
+		return stranded(n, "the broker on %s is not registered", n.Machine)
+	} else if len(starting) > 0 {
+		return wait("the broker on %s is not registered", starting[0])
+	}
+	return Step{}
+}
 
 func (s State) work() (p Plan) {
 	for _, n := range s.Nodes {
@@ -97,8 +109,10 @@ func (s State) work() (p Plan) {
 		}
 	}
 	rejoins := func(machine string) bool { return slices.Contains(p.Rejoin, machine) }
+	prunes := len(p.Restore)+len(p.Refresh)+len(p.Swap) > 0 // their gates remove the voters in LaggingFormer
 	for _, r := range s.Former() {
-		if machine := s.MachineOf(r.ID); !slices.Contains(p.Swap, machine) && !slices.Contains(p.Restore, machine) {
+		pruned := prunes && !r.CaughtUp && s.selects(LaggingFormer, r)
+		if machine := s.MachineOf(r.ID); !pruned && !slices.Contains(p.Swap, machine) && !slices.Contains(p.Restore, machine) {
 			p.Retire = append(p.Retire, r.ID)
 		}
 	}
@@ -112,8 +126,7 @@ func (s State) needs(n Node) bool { return n.HasReplicas || s.votes(n.ID) }
 func (s State) planControllers(p *Plan) {
 	peak := len(s.Voters) // before the first former voter leaves
 	for _, n := range s.Nodes {
-		fetches := slices.ContainsFunc(s.Observers, func(o Replica) bool { return o.ID == n.ID && o.CaughtUp })
-		if n.Runs && !fetches && !s.votes(n.ID) {
+		if n.Runs && !s.fetches(n.ID) && !s.votes(n.ID) {
 			p.Stop = append(p.Stop, n.Machine)
 		}
 		switch {

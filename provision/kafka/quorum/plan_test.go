@@ -58,8 +58,32 @@ func TestPlan_RefusesToRemoveTheOnlyVoter(t *testing.T) {
 
 func TestLost(t *testing.T) {
 	for voters, want := range map[string][]string{"1 2 3": nil, "1 2 3o": nil, "1 2o 3o": {"m2", "m3"}, "1 2o": {"m2"}, "1o 4 5": nil} {
-		if got := stateOf(voters, "").Lost(); !slices.Equal(got, want) {
+		if got, abandoned := stateOf(voters, "").Lost(); !slices.Equal(got, want) || abandoned != nil {
+			t.Errorf("%s: got %q and %q, want %q", voters, got, abandoned, want)
+		}
+	}
+}
+
+func TestLost_NamesAbandonedVoterOnlyIfItRestoresTheMajority(t *testing.T) {
+	for voters, want := range map[string][]string{"1 2 3": nil, "1 2 3o": {"m1"}, "1 2": {"m1"}, "1 2o 3o": nil, "2 3": nil} {
+		s := stateOf(voters, "")
+		s.Nodes[0].Abandoned = true
+		if _, got := s.Lost(); !slices.Equal(got, want) {
 			t.Errorf("%s: got %q, want %q", voters, got, want)
+		}
+	}
+}
+
+func TestWait_SuggestsStopOnlyIfBrokerDoesNotFetch(t *testing.T) {
+	for observers, want := range map[string]remedy.Action{"3": 0, "3x": remedy.StopBroker, "": remedy.StopBroker} {
+		s := stateOf("1 2", observers)
+		s.Nodes[0].Registered, s.Nodes[1].Registered, s.Nodes[2].Controller, s.Nodes[2].HasReplicas = true, true, false, true
+		if got := s.Await(); got.Kind != Wait || got.Remedy.Action != want {
+			t.Errorf("observers %q: got %+v", observers, got)
+		}
+		s.Nodes[2].Controller, s.Nodes[2].Directory = true, oldDirectory
+		if got := s.Next(Goal{Admit: []int32{3}}); got.Kind != Wait || got.Remedy.Action != want {
+			t.Errorf("observers %q: got %+v for a declared controller", observers, got)
 		}
 	}
 }

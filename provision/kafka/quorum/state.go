@@ -9,7 +9,7 @@
 //     the quorum again after each step.
 //   - [State.Plan] orders the starts and restarts of a role change. Package roles turns them into steps of the fleet, which
 //     runs the first one and then plans again.
-//   - [State.Lost] tells a quorum that needs a recovery from one that is only stopped.
+//   - [State.Lost] tells a quorum that needs a recovery, or a removed node, from one that is only stopped.
 //
 // They follow from these properties of Kafka:
 //
@@ -21,8 +21,11 @@
 //   - The old and the new controller of one machine need the same port.
 //
 // TestEnumeration explores every state that these decisions reach for one to five controllers, with up to three faults or
-// edits in between. It models the fleet and its gates, whose real code runs in the simulator. driver_test.go lists the states
-// from which the declaration cannot be reached, and the two known gaps in the remedies.
+// edits in between. It models the fleet and its gates, whose real code runs in the simulator. The steps and remedies reach the
+// declaration from all of those states, except if the quorum is lost and:
+//
+//   - no broker has its data, or
+//   - in combined mode, no node with the controller role has its metadata log.
 //
 // This package is not part of weir's public API.
 package quorum
@@ -67,6 +70,8 @@ type Node struct {
 	Stopped, HasReplicas bool
 	// Runs is true if a dedicated controller is running.
 	Runs bool
+	// Abandoned is true if the node is down and no longer declared, so that no update starts it. Only [State.Lost] is given such nodes.
+	Abandoned bool
 }
 
 // Replica is a voter or an observer.
@@ -133,6 +138,10 @@ func (s State) votes(id int32) bool {
 	return votes
 }
 
+func (s State) fetches(id int32) bool {
+	return slices.ContainsFunc(s.Observers, func(o Replica) bool { return o.ID == id && o.CaughtUp })
+}
+
 func (s State) follows(id int32) bool {
 	r, _ := s.voter(id)
 	return r.CaughtUp
@@ -171,18 +180,25 @@ func (s State) Reformatted(voter Replica) bool {
 	return !voter.CaughtUp && slices.ContainsFunc(s.Observers, func(o Replica) bool { return o.ID == voter.ID && o.Directory != voter.Directory })
 }
 
-// Lost returns the machines of the voters that no longer have their directories, if the others are not a majority. Without a
-// leader, Voters must come from the most complete metadata log. Several nodes may have the same ID. A voter that is not
-// among them is assumed to have its directory.
-func (s State) Lost() (machines []string) {
+// Lost returns the voters without which the others are not a majority. If the voters that no longer have their directories are
+// enough for that, only they are returned, as lost. Otherwise, the abandoned ones can bring the quorum back.
+//
+// Without a leader, Voters must come from the most complete metadata log. Several nodes may have the same ID. A voter that
+// is not among them is assumed to have its directory.
+func (s State) Lost() (lost, abandoned []string) {
 	for _, r := range s.Voters {
-		n, known := s.node(r.ID)
-		if known && !slices.ContainsFunc(s.Nodes, func(n Node) bool { return n.ID == r.ID && n.Directory == r.Directory }) {
-			machines = append(machines, n.Machine)
+		holder, held := find(s.Nodes, func(n Node) bool { return n.ID == r.ID && n.Directory == r.Directory })
+		if n, known := s.node(r.ID); known && !held {
+			lost = append(lost, n.Machine)
+		} else if holder.Abandoned {
+			abandoned = append(abandoned, holder.Machine)
 		}
 	}
-	if 2*len(machines) < len(s.Voters) {
-		return nil
+	switch {
+	case 2*len(lost) >= len(s.Voters):
+		return lost, nil
+	case 2*(len(lost)+len(abandoned)) >= len(s.Voters):
+		return nil, abandoned
 	}
-	return machines
+	return nil, nil
 }

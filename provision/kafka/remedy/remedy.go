@@ -29,6 +29,10 @@ const (
 	Revert
 	// PostponeReplacement declares a replaced machine again until the cluster is healthy.
 	PostponeReplacement
+	// Redeclare declares removed nodes again until the cluster is running, because the quorum may need their votes.
+	Redeclare
+	// StopBroker stops a broker that cannot find the quorum, so that the next update starts it with the current voters' addresses.
+	StopBroker
 	// AddController gives a quorum of one voter a second one.
 	AddController
 )
@@ -36,7 +40,7 @@ const (
 // Remedy is an operator's next step.
 type Remedy struct {
 	Action Action
-	// Machines lists the machines that RecoverQuorum and PostponeReplacement apply to.
+	// Machines lists the machines that the action applies to, if it names any.
 	Machines []string
 	// Unreachable lists the machines to try first instead of RecoverQuorum. They may only be down, and a recovery would give
 	// up their data.
@@ -46,8 +50,13 @@ type Remedy struct {
 // For returns the remedy that applies an action to the machines.
 func For(a Action, machines ...string) Remedy { return Remedy{Action: a, Machines: machines} }
 
-// Wrap attaches the remedy to err as its hint. It returns nil if err is nil.
-func (r Remedy) Wrap(err error) error { return hint.Wrap(err, "%s", r) }
+// Wrap attaches the remedy, unless it is the zero value, to err as its hint. It returns nil if err is nil.
+func (r Remedy) Wrap(err error) error {
+	if r.Action == 0 {
+		return err
+	}
+	return hint.Wrap(err, "%s", r)
+}
 
 // String returns the text of the hint.
 func (r Remedy) String() string {
@@ -68,6 +77,10 @@ func (r Remedy) String() string {
 		return "revert this change, run `ops up`, then apply it again"
 	case PostponeReplacement:
 		return "add " + machines + " back to the stack file, run `ops up`, then replace it again"
+	case Redeclare:
+		return "declare the node on " + machines + " again, start the cluster with `ops up`, then remove it"
+	case StopBroker:
+		return "if it cannot find the controllers, stop it with `ops exec " + strings.Join(r.Machines, " ") + " --root -- systemctl stop weir-kafka`, then run `ops up`"
 	case AddController:
 		return "declare a controller on another machine as well, and run `ops up`; after a quorum recovery, revert this change until the lost nodes are rebuilt"
 	}

@@ -1,6 +1,7 @@
 package roles
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/quorum"
+	"weir/provision/kafka/rolling"
 	"weir/provision/machine"
 	"weir/provision/parallel"
 	"weir/provision/phrase"
@@ -95,10 +97,7 @@ func (c Change) stopControllers(ctx context.Context, machines []string) error {
 func (c Change) awaitBrokers(ctx context.Context) error {
 	return c.await(ctx, func(ctx context.Context) error {
 		_, s, err := c.observe(ctx, c.declaration(), nil)
-		if down := s.Starting(); err == nil && len(down) > 0 {
-			return fmt.Errorf("the broker on %s is not registered", down[0])
-		}
-		return err
+		return cmp.Or(err, rolling.StepError(s.Await()))
 	})
 }
 

@@ -56,7 +56,7 @@ func (r Roll) needsLeaving(ctx context.Context, err error) error {
 			continue
 		}
 		if n, failed := disk.Observe(ctx, r.Leaving[machine].ID); failed == nil && n.Installed && n.Records && n.State == "inactive" {
-			return hint.Wrap(err, "declare the broker on %s again, start the cluster with `ops up`, then remove it", machine)
+			return remedy.For(remedy.Redeclare, machine).Wrap(err)
 		}
 	}
 	return remedy.For(remedy.StartNodes).Wrap(err)

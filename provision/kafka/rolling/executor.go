@@ -37,7 +37,7 @@ func Described(s quorum.State, v cluster.View) quorum.State {
 func StepError(step quorum.Step) error {
 	switch step.Kind {
 	case quorum.Wait:
-		return errors.New(step.Reason)
+		return step.Remedy.Wrap(errors.New(step.Reason))
 	case quorum.Refuse:
 		return backoff.Permanent(step.Remedy.Wrap(errors.New(step.Reason)))
 	}
@@ -101,6 +101,7 @@ func (r Roll) observeAdmitted(ctx context.Context, nodes []quorum.Node, g quorum
 	return parallel.Each(admitted, func(n *quorum.Node) error {
 		seen, err := r.Disks[n.Machine].Observe(ctx, n.ID)
 		n.Directory, n.OwnVote, n.Failed = seen.Directory, seen.OwnVote, err != nil
+		n.Broker, n.Stopped = seen.HasRole(kafka.BrokerRole), !seen.Running()
 		n.Mismatched = seen.Configured && !seen.HasRole(kafka.ControllerRole)
 		return err
 	})

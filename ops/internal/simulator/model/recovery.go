@@ -213,8 +213,6 @@ func (d *logDir) lostMachines() string {
 	return first
 }
 
-func (s script) findCheckpoint() { s.row(s.checkpointDir().lostMachines()) }
-
 func (s script) readCheckpoint() {
 	_, rest, _ := strings.Cut(s.checkpointDir().checkpoint, "\n")
 	s.out.WriteString(rest)

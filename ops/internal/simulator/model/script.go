@@ -44,7 +44,6 @@ var (
 		"inspect the ZooKeeper data directory":      script.inspectMember,
 		"read the metadata log":                     script.dumpMetadata,
 		"download the metadata":                     script.downloadMetadata,
-		"look for a recovery checkpoint":            script.findCheckpoint,
 		"read the recovery checkpoint":              script.readCheckpoint,
 		"probe a lost controller":                   script.probeController,
 		"create the data directories":               script.succeed,

@@ -33,7 +33,7 @@ func (q Quorum) AddVoter(r Replica) error {
 		return fmt.Errorf("node %d is added as a voter, but no controller with that directory follows the leader", r.ID)
 	}
 	if slices.ContainsFunc(q.Voters, func(v Replica) bool { return v.ID == r.ID }) {
-		return fmt.Errorf("node %d is added as a voter, but already has a vote", r.ID)
+		return fmt.Errorf("node %d is added as a voter, but its ID is already in the voter set", r.ID)
 	}
 	return nil
 }
