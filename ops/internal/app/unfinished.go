@@ -65,9 +65,9 @@ func (a *App) Rolls(s *connection.Session) record.Store {
 	return store
 }
 
-// InterruptedRoll returns the command that resumes the last unfinished rolling restart, or "". It ignores one
+// interruptedRoll returns the command that resumes the last unfinished rolling restart, or "". It ignores one
 // that is running on this host, and one that an update has superseded.
-func (a *App) InterruptedRoll(ctx context.Context, s *connection.Session) string {
+func (a *App) interruptedRoll(ctx context.Context, s *connection.Session) string {
 	ctx, cancel := timeout.Limit(ctx, checkpointTimeout)
 	defer cancel()
 	store := a.Rolls(s)
@@ -98,11 +98,11 @@ func (a *App) UpdatedSince(ctx context.Context, since time.Time) bool {
 
 // Unfinished observes the unfinished procedures of a session's cluster.
 func (a *App) Unfinished(ctx context.Context, s *connection.Session) procedure.Observation {
-	return a.UnfinishedWith(ctx, s, func(f *procedure.Facts) { QueryFacts(ctx, s, f) })
+	return a.UnfinishedWith(ctx, s, func(f *procedure.Facts) { queryFacts(ctx, s, f) })
 }
 
-// QueryFacts adds the quorum, the reassignments, the restores and the rebuilds to f. It omits facts that the cluster does not report.
-func QueryFacts(ctx context.Context, s *connection.Session, f *procedure.Facts) {
+// queryFacts adds the quorum, the reassignments, the restores and the rebuilds to f. It omits facts that the cluster does not report.
+func queryFacts(ctx context.Context, s *connection.Session, f *procedure.Facts) {
 	if f.Quorum = s.Quorum(ctx).Quorum; s.RequireFeature(AdminFeatures) == nil && (f.Quorum != nil || !s.IsKRaft()) {
 		f.Reassignments, _ = s.Reassignments(ctx)
 		if view, err := s.AnyMetadata(ctx); err == nil && len(view.Brokers) > 0 {
@@ -112,11 +112,11 @@ func QueryFacts(ctx context.Context, s *connection.Session, f *procedure.Facts) 
 	}
 }
 
-// UnfinishedWith is like Unfinished, for a caller that queries the cluster itself. It inspects the machines while
-// query runs.
+// UnfinishedWith is like Unfinished, for a caller that queries the cluster itself. It is the only place that combines the
+// sources of facts, and inspects the machines while query runs.
 func (a *App) UnfinishedWith(ctx context.Context, s *connection.Session, query func(*procedure.Facts)) procedure.Observation {
 	resume, roll := make(chan string, 1), make(chan string, 1)
-	go func() { roll <- a.InterruptedRoll(ctx, s) }()
+	go func() { roll <- a.interruptedRoll(ctx, s) }()
 	go func() { resume <- interruptedRecovery(ctx, s) }()
 	f := a.RecordedFacts(s.Cluster)
 	query(&f)

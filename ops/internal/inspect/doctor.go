@@ -18,7 +18,9 @@ import (
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/inspect/doctor"
+	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify"
+	"weir/ops/internal/inspect/verify/report"
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
 	"weir/provision/kafka/procedure"
@@ -99,20 +101,23 @@ const doctorGrace = 3 * time.Second
 
 // diagnoseCluster runs the read-only checks of ops verify, and lists the causes of their findings before the rest.
 func (a commands) diagnoseCluster(ctx context.Context, r *doctor.Report, s *connection.Session, changing bool) {
-	facts := a.RecordedFacts(s.Cluster) // LostQuorum reports an unfinished recovery
-	roll := make(chan string, 1)
-	go func() { roll <- a.InterruptedRoll(ctx, s) }()
-	options := verify.Options{}.With(facts)
-	if options.Updating {
-		r.RequireUpdate()
-	}
 	var grace time.Duration
 	if r.Conclude().Well { // otherwise, waiting cannot change the exit code
 		grace = doctorGrace
 	}
-	found, checks := verify.Assess(ctx, s, options, grace)
+	var found status.Status
+	var checks report.Report
+	var update *procedure.Attempt
+	unfinished := a.UnfinishedWith(ctx, s, func(f *procedure.Facts) {
+		found, checks = verify.Assess(ctx, s, verify.Options{}.With(*f), grace)
+		found.AddFacts(f)
+		update = f.Update
+	})
+	if update != nil && !update.Repair {
+		r.RequireUpdate()
+	}
 	r.Mounts(found.Machines)
-	a.checkQuorum(ctx, r, s, facts.Update != nil)
+	a.checkQuorum(ctx, r, s, update != nil)
 	r.Disks(found) // a full disk can cause all the following problems
 	r.Causes(checks)
 	r.EmptyDirs(ctx, s, found.Machines)
@@ -124,9 +129,7 @@ func (a commands) diagnoseCluster(ctx context.Context, r *doctor.Report, s *conn
 	r.Strays(ctx, s, found.Machines)
 	r.Maintenance(found.Kafka)
 	r.Java(found.Machines)
-	found.AddFacts(&facts)
-	facts.Roll = <-roll
-	r.Unfinished(procedure.Observe(facts))
+	r.Unfinished(unfinished)
 	r.Remaining(checks, found.Health)
 	r.DeniedRequests(ctx, s, found.Machines)
 }

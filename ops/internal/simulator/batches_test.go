@@ -14,6 +14,7 @@ import (
 
 	"weir/ops/internal/simulator/model"
 	"weir/ops/internal/up/plan"
+	"weir/provision/kafka/procedure"
 	"weir/provision/rollout"
 )
 
@@ -342,7 +343,13 @@ func TestRoll_IsUnfinishedUntilUpdateHasRestartedEveryBroker(t *testing.T) {
 				return err
 			}
 			defer session.Close()
-			if got := r.app().InterruptedRoll(ctx, session); got != want {
+			got := ""
+			for _, u := range r.app().Unfinished(ctx, session).Unfinished {
+				if u.Kind == procedure.RollingRestart {
+					got = strings.Split(u.Next, "`")[1]
+				}
+			}
+			if got != want {
 				t.Errorf("%s: got the command %q, want %q", when, got, want)
 			}
 			return nil

@@ -94,11 +94,14 @@ func (r *Report) Skip(part, subject, why string) {
 // Advise records a recommendation.
 func (r *Report) Advise(part, subject, found, fix string) { r.add(part, subject, Advice, found, fix) }
 
-// Unfinished recommends continuing each unfinished procedure.
+// Unfinished recommends continuing each unfinished procedure, except a quorum recovery, which LostQuorum reports.
 func (r *Report) Unfinished(o procedure.Observation) {
 	for _, u := range o.Unfinished {
 		state := Advice
-		if u.Kind == procedure.Restore { // clients would miss records
+		switch u.Kind {
+		case procedure.Recovery:
+			continue
+		case procedure.Restore: // clients would miss records
 			state = Bad
 		}
 		r.add("stack", "run", state, u.String()+"; remaining steps: "+strings.Join(u.Remaining, ", then "), u.Next)

@@ -149,6 +149,14 @@ func TestUnfinished_KeepsRemainingStepsOutOfFix(t *testing.T) {
 	}
 }
 
+func TestUnfinished_LeavesRecoveryToLostQuorum(t *testing.T) {
+	var r Report
+	r.Unfinished(procedure.Observe(procedure.Facts{Recovery: "ops quorum recover --lost m2", Roll: "ops roll"}))
+	if len(r.Findings) != 1 || !strings.Contains(r.Findings[0].Fix, "`ops roll`") {
+		t.Errorf("got %+v, want only the rolling restart", r.Findings)
+	}
+}
+
 func TestWrite_PrintsRepeatedFixOnce(t *testing.T) {
 	var r Report
 	r.Advise("stack", "run", "the last update has not finished", "to finish it, run `ops up`")
