@@ -60,7 +60,7 @@ var coverage = []struct{ feature, tests string }{
 	{"Lag, stuck consumers and resets, for all four group types", "TestGroups_WithJVM, TestGroups_MatchKafkaTools_Soak"},
 	{"Transactions, and deleting records", "TestTransactionsAndDeletions_WithJVM"},
 	{"Commands with a client's own credentials", "TestClientConfig_WithJVM"},
-	{"Team files and `ops export`", "TestExport_UpChangesNothing_Soak"},
+	{"Team files and `ops stack export`", "TestExport_UpChangesNothing_Soak"},
 	{"Plugins, and tiered storage in a directory", "KRaft_Lifecycle/plugin, TestPlugins_Lifecycle_Soak, TestTieredStorage_Lifecycle_Soak"},
 	{"Monitoring", smoke + "/alert and repair, Monitoring_AlertsFireAndResolve, TestAlerts_FireOnClusterFaults_Soak"},
 	{"Kafka Connect with Debezium", "Connect_CopiesTableBetweenDatabases, TestConnect_Acceptance_Soak"},

@@ -13,8 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"weir/jobs/backup/restore"
 	"weir/jobs/behavior"
 	"weir/jobs/popularity/snapshot"
@@ -57,14 +55,14 @@ import (
 func TestJSONReferenceIsUpToDate(t *testing.T) {
 	w := documentWriter{t: t, comments: map[string]map[string]string{}, seen: map[reflect.Type]bool{}}
 	fmt.Fprint(&w.page, "<!-- Generated from the Go types. To regenerate it, run: go test ./ops -run Reference -update -->\n\n"+
-		"# JSON documents\n\nThis page describes the output of `-o json` and `ops inventory`, and the records and files that the demo jobs write.\n"+
+		"# JSON documents\n\nThis page describes the output of `-o json` and `ops stack inventory`, and the records and files that the demo jobs write.\n"+
 		"Later releases may add fields, but never remove or rename them. Empty fields may be omitted.\n")
 	for _, d := range []struct {
 		command string
 		shape   any
 	}{
 		{"ops validate -o json", validate.Document{}},
-		{"ops preview -o json", plan.Document{}}, {"ops inventory", inventory.Cluster{}}, {"ops runs -o json (array)", runs.Detail{}.Run}, {"ops runs show RUN -o json", runs.Detail{}},
+		{"ops preview -o json", plan.Document{}}, {"ops stack inventory", inventory.Cluster{}}, {"ops runs -o json (array)", runs.Detail{}.Run}, {"ops runs show RUN -o json", runs.Detail{}},
 		{"ops status -o json", status.Status{}}, {"ops verify -o json", report.Report{}},
 		{"ops roll --dry-run -o json", roll.Plan{}}, {"ops exec -o json (array)", exec.Outcome{}}, {"ops logs -o json (one object per line)", logs.Entry{}},
 		{"ops job logs NAME -o json (one object per line)", logs.Entry{}},
@@ -72,7 +70,7 @@ func TestJSONReferenceIsUpToDate(t *testing.T) {
 		{"ops doctor -o json", doctor.Report{}}, {"ops bench -o json", bench.Result{}},
 		{"ops preflight -o json", preflight.Report{}}, {"ops drift -o json", drift.Report{}},
 		{"ops topic list -o json", topic.List{}}, {"ops topic describe TOPIC -o json", topic.Description{}}, {"ops topic reassign -o json", reassign.Document{}}, {"ops topic reassign --remove-throttles -o json (array)", reassign.Throttle{}},
-		{"ops balance -o json", reassign.Document{}}, {"ops topic balance -o json", reassign.DiskDocument{}},
+		{"ops balance -o json", reassign.Document{}}, {"ops drain BROKER -o json", reassign.Document{}}, {"ops disk balance -o json", reassign.DiskDocument{}},
 		{"ops connector list -o json", connect.Status{}}, {"ops connector describe CONNECTOR -o json", connect.Description{}},
 		{"ops mirror status -o json (array)", mirror.Status{}}, {"ops mirror verify -o json (array)", mirror.Verification{}},
 		{"ops backup list -o json", backup.Listing{}}, {"ops backup verify -o json", audit.Result{}}, {"ops backup restore -o json (array)", restore.Topic{}},
@@ -108,17 +106,12 @@ func TestJSONReference_CoversEveryCommand(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var visit func(c *cobra.Command)
-	visit = func(c *cobra.Command) {
-		for _, sub := range c.Commands() {
-			visit(sub)
-		}
+	for _, c := range descendants(root.New(&app.App{Console: &ui.Console{}})) {
 		if c.LocalNonPersistentFlags().Lookup("output") != nil && !strings.Contains(string(page), "\n## "+c.CommandPath()+" ") &&
 			!strings.Contains(string(page), "\n## "+c.Parent().CommandPath()+" -o json") {
 			t.Errorf("%s -o json has no section", c.CommandPath())
 		}
 	}
-	visit(root.New(&app.App{Console: &ui.Console{}}))
 }
 
 type documentWriter struct {

@@ -63,10 +63,12 @@ func writeReference(to io.Writer, root *cobra.Command) {
 	}
 }
 
-// descendants returns all subcommands of c in depth-first order.
+// descendants returns the subcommands of c in depth-first order, without former names and help topics.
 func descendants(c *cobra.Command) (all []*cobra.Command) {
 	for _, sub := range c.Commands() {
-		all = append(append(all, sub), descendants(sub)...)
+		if sub.IsAvailableCommand() {
+			all = append(append(all, sub), descendants(sub)...)
+		}
 	}
 	return all
 }

@@ -44,7 +44,7 @@ func addCluster(t *testing.T, pkg *pschema.PackageSpec) {
 			Properties: map[string]pschema.PropertySpec{
 				cluster.BootstrapOutput: {TypeSpec: stringType, Description: "The value of bootstrap.servers for clients. In a secured cluster, it names the listener for passwords."},
 				cluster.CAOutput:        {TypeSpec: stringType, Description: "The PEM-encoded CA certificate that clients use to verify the brokers. It is absent without TLS."},
-				cluster.InventoryOutput: {TypeSpec: stringType, Description: "The inventory in JSON, as `ops inventory` prints it. It is a secret if it contains SSH secrets."},
+				cluster.InventoryOutput: {TypeSpec: stringType, Description: "The inventory in JSON, as `ops stack inventory` prints it. It is a secret if it contains SSH secrets."},
 				cluster.UsersOutput: {
 					TypeSpec: pschema.TypeSpec{Type: "object", AdditionalProperties: &pschema.TypeSpec{Ref: "#/types/weir:index:UserLogin"}}, Secret: true,
 					Description: "The credentials of the users that authenticate with a password, keyed by username.",

@@ -9,7 +9,7 @@ import (
 	"weir/provision/problem"
 )
 
-// JobBinaries returns the local paths of the jobs' binaries, keyed by their relative path in an `ops fetch`
+// JobBinaries returns the local paths of the jobs' binaries, keyed by their relative path in an `ops stack fetch`
 // directory. root is the project directory.
 func (c Config) JobBinaries(root string) map[string]string {
 	return catalog.Jobs().Binaries(config.Config(c), root)

@@ -20,7 +20,7 @@ type Cluster struct {
 	BootstrapServers pulumi.StringOutput `pulumi:"bootstrapServers"`
 	// The PEM-encoded CA certificate that clients use to verify the brokers. It is absent without TLS.
 	CaCertificate pulumi.StringPtrOutput `pulumi:"caCertificate"`
-	// The inventory in JSON, as `ops inventory` prints it. It is a secret if it contains SSH secrets.
+	// The inventory in JSON, as `ops stack inventory` prints it. It is a secret if it contains SSH secrets.
 	Inventory pulumi.StringOutput `pulumi:"inventory"`
 	// The credentials of the users that authenticate with a password, keyed by username.
 	Users UserLoginMapOutput `pulumi:"users"`
@@ -187,7 +187,7 @@ func (o ClusterOutput) CaCertificate() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Cluster) pulumi.StringPtrOutput { return v.CaCertificate }).(pulumi.StringPtrOutput)
 }
 
-// The inventory in JSON, as `ops inventory` prints it. It is a secret if it contains SSH secrets.
+// The inventory in JSON, as `ops stack inventory` prints it. It is a secret if it contains SSH secrets.
 func (o ClusterOutput) Inventory() pulumi.StringOutput {
 	return o.ApplyT(func(v *Cluster) pulumi.StringOutput { return v.Inventory }).(pulumi.StringOutput)
 }

@@ -4222,11 +4222,11 @@ type ClusterOAuth struct {
 	JwksUrl string `pulumi:"jwksUrl"`
 	// The claim whose value is the username. Defaults to `sub`.
 	PrincipalClaim *string `pulumi:"principalClaim"`
-	// Makes the clients of `ops env --client` send `audience` as a parameter of their token requests, which Auth0 requires. Defaults to `false`.
+	// Makes the clients of `ops user credentials` send `audience` as a parameter of their token requests, which Auth0 requires. Defaults to `false`.
 	RequestAudience *bool `pulumi:"requestAudience"`
-	// The scope that clients request, which `ops env --client` also writes.
+	// The scope that clients request, which `ops user credentials` also writes.
 	Scope *string `pulumi:"scope"`
-	// The provider's token endpoint, which `ops env --client` writes into the client's settings.
+	// The provider's token endpoint, which `ops user credentials` writes into the client's settings.
 	TokenUrl *string `pulumi:"tokenUrl"`
 }
 
@@ -4255,11 +4255,11 @@ type ClusterOAuthArgs struct {
 	JwksUrl pulumi.StringInput `pulumi:"jwksUrl"`
 	// The claim whose value is the username. Defaults to `sub`.
 	PrincipalClaim pulumi.StringPtrInput `pulumi:"principalClaim"`
-	// Makes the clients of `ops env --client` send `audience` as a parameter of their token requests, which Auth0 requires. Defaults to `false`.
+	// Makes the clients of `ops user credentials` send `audience` as a parameter of their token requests, which Auth0 requires. Defaults to `false`.
 	RequestAudience pulumi.BoolPtrInput `pulumi:"requestAudience"`
-	// The scope that clients request, which `ops env --client` also writes.
+	// The scope that clients request, which `ops user credentials` also writes.
 	Scope pulumi.StringPtrInput `pulumi:"scope"`
-	// The provider's token endpoint, which `ops env --client` writes into the client's settings.
+	// The provider's token endpoint, which `ops user credentials` writes into the client's settings.
 	TokenUrl pulumi.StringPtrInput `pulumi:"tokenUrl"`
 }
 
@@ -4371,17 +4371,17 @@ func (o ClusterOAuthOutput) PrincipalClaim() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterOAuth) *string { return v.PrincipalClaim }).(pulumi.StringPtrOutput)
 }
 
-// Makes the clients of `ops env --client` send `audience` as a parameter of their token requests, which Auth0 requires. Defaults to `false`.
+// Makes the clients of `ops user credentials` send `audience` as a parameter of their token requests, which Auth0 requires. Defaults to `false`.
 func (o ClusterOAuthOutput) RequestAudience() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v ClusterOAuth) *bool { return v.RequestAudience }).(pulumi.BoolPtrOutput)
 }
 
-// The scope that clients request, which `ops env --client` also writes.
+// The scope that clients request, which `ops user credentials` also writes.
 func (o ClusterOAuthOutput) Scope() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterOAuth) *string { return v.Scope }).(pulumi.StringPtrOutput)
 }
 
-// The provider's token endpoint, which `ops env --client` writes into the client's settings.
+// The provider's token endpoint, which `ops user credentials` writes into the client's settings.
 func (o ClusterOAuthOutput) TokenUrl() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterOAuth) *string { return v.TokenUrl }).(pulumi.StringPtrOutput)
 }
@@ -4470,7 +4470,7 @@ func (o ClusterOAuthPtrOutput) PrincipalClaim() pulumi.StringPtrOutput {
 	}).(pulumi.StringPtrOutput)
 }
 
-// Makes the clients of `ops env --client` send `audience` as a parameter of their token requests, which Auth0 requires. Defaults to `false`.
+// Makes the clients of `ops user credentials` send `audience` as a parameter of their token requests, which Auth0 requires. Defaults to `false`.
 func (o ClusterOAuthPtrOutput) RequestAudience() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *ClusterOAuth) *bool {
 		if v == nil {
@@ -4480,7 +4480,7 @@ func (o ClusterOAuthPtrOutput) RequestAudience() pulumi.BoolPtrOutput {
 	}).(pulumi.BoolPtrOutput)
 }
 
-// The scope that clients request, which `ops env --client` also writes.
+// The scope that clients request, which `ops user credentials` also writes.
 func (o ClusterOAuthPtrOutput) Scope() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *ClusterOAuth) *string {
 		if v == nil {
@@ -4490,7 +4490,7 @@ func (o ClusterOAuthPtrOutput) Scope() pulumi.StringPtrOutput {
 	}).(pulumi.StringPtrOutput)
 }
 
-// The provider's token endpoint, which `ops env --client` writes into the client's settings.
+// The provider's token endpoint, which `ops user credentials` writes into the client's settings.
 func (o ClusterOAuthPtrOutput) TokenUrl() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *ClusterOAuth) *string {
 		if v == nil {
@@ -6423,7 +6423,7 @@ func (o ClusterTopicRulesPtrOutput) NamePattern() pulumi.StringPtrOutput {
 type ClusterUser struct {
 	// Holds additional rules for permissions that the lists above do not cover.
 	Acls []ClusterACL `pulumi:"acls"`
-	// How the user authenticates: `scram` with a password, `mtls` with a client certificate from `ops env --client`, or `oauth` with a token, which requires `kafka.security.oauth`. Defaults to `scram`.
+	// How the user authenticates: `scram` with a password, `mtls` with a client certificate from `ops user credentials`, or `oauth` with a token, which requires `kafka.security.oauth`. Defaults to `scram`.
 	Authentication *string `pulumi:"authentication"`
 	// Lists the consumer groups that the user may join.
 	Groups []string `pulumi:"groups"`
@@ -6435,7 +6435,7 @@ type ClusterUser struct {
 	Streams []string `pulumi:"streams"`
 	// The value of the principal claim in the tokens of a user with `authentication: oauth`. Defaults to the user's name.
 	Subject *string `pulumi:"subject"`
-	// Excludes the client certificates of a user with `authentication: mtls` from the expiry metrics and alerts. `ops export` sets it, because monitoring covers only the certificates from `ops env --client`.
+	// Excludes the client certificates of a user with `authentication: mtls` from the expiry metrics and alerts. `ops stack export` sets it, because monitoring covers only the certificates from `ops user credentials`.
 	Unmonitored *bool `pulumi:"unmonitored"`
 	// Lists the topics that the user may produce to.
 	Write []string `pulumi:"write"`
@@ -6456,7 +6456,7 @@ type ClusterUserInput interface {
 type ClusterUserArgs struct {
 	// Holds additional rules for permissions that the lists above do not cover.
 	Acls ClusterACLArrayInput `pulumi:"acls"`
-	// How the user authenticates: `scram` with a password, `mtls` with a client certificate from `ops env --client`, or `oauth` with a token, which requires `kafka.security.oauth`. Defaults to `scram`.
+	// How the user authenticates: `scram` with a password, `mtls` with a client certificate from `ops user credentials`, or `oauth` with a token, which requires `kafka.security.oauth`. Defaults to `scram`.
 	Authentication pulumi.StringPtrInput `pulumi:"authentication"`
 	// Lists the consumer groups that the user may join.
 	Groups pulumi.StringArrayInput `pulumi:"groups"`
@@ -6468,7 +6468,7 @@ type ClusterUserArgs struct {
 	Streams pulumi.StringArrayInput `pulumi:"streams"`
 	// The value of the principal claim in the tokens of a user with `authentication: oauth`. Defaults to the user's name.
 	Subject pulumi.StringPtrInput `pulumi:"subject"`
-	// Excludes the client certificates of a user with `authentication: mtls` from the expiry metrics and alerts. `ops export` sets it, because monitoring covers only the certificates from `ops env --client`.
+	// Excludes the client certificates of a user with `authentication: mtls` from the expiry metrics and alerts. `ops stack export` sets it, because monitoring covers only the certificates from `ops user credentials`.
 	Unmonitored pulumi.BoolPtrInput `pulumi:"unmonitored"`
 	// Lists the topics that the user may produce to.
 	Write pulumi.StringArrayInput `pulumi:"write"`
@@ -6531,7 +6531,7 @@ func (o ClusterUserOutput) Acls() ClusterACLArrayOutput {
 	return o.ApplyT(func(v ClusterUser) []ClusterACL { return v.Acls }).(ClusterACLArrayOutput)
 }
 
-// How the user authenticates: `scram` with a password, `mtls` with a client certificate from `ops env --client`, or `oauth` with a token, which requires `kafka.security.oauth`. Defaults to `scram`.
+// How the user authenticates: `scram` with a password, `mtls` with a client certificate from `ops user credentials`, or `oauth` with a token, which requires `kafka.security.oauth`. Defaults to `scram`.
 func (o ClusterUserOutput) Authentication() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterUser) *string { return v.Authentication }).(pulumi.StringPtrOutput)
 }
@@ -6561,7 +6561,7 @@ func (o ClusterUserOutput) Subject() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterUser) *string { return v.Subject }).(pulumi.StringPtrOutput)
 }
 
-// Excludes the client certificates of a user with `authentication: mtls` from the expiry metrics and alerts. `ops export` sets it, because monitoring covers only the certificates from `ops env --client`.
+// Excludes the client certificates of a user with `authentication: mtls` from the expiry metrics and alerts. `ops stack export` sets it, because monitoring covers only the certificates from `ops user credentials`.
 func (o ClusterUserOutput) Unmonitored() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v ClusterUser) *bool { return v.Unmonitored }).(pulumi.BoolPtrOutput)
 }

@@ -196,7 +196,7 @@ var (
 func explainUnresolved(c Coordinates, err error) error {
 	if missing, ok := errors.AsType[*MissingToolError](err); ok {
 		return hint.Wrap(fmt.Errorf("%s has no lock file, and %s, which resolves it, is not installed", c, missing.Tool),
-			"%s, or run `ops fetch` on a host that has it and copy %s from there", missing.Install, c.File())
+			"%s, or run `ops stack fetch` on a host that has it and copy %s from there", missing.Install, c.File())
 	}
 	fetch, ok := errors.AsType[*FetchError](err)
 	if !ok || errors.Is(err, context.Canceled) {

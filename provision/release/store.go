@@ -98,7 +98,7 @@ func Shared() string {
 	return dir
 }
 
-// SourcesVariable is the environment variable that lists directories written by `ops fetch`. It uses the same
+// SourcesVariable is the environment variable that lists directories written by `ops stack fetch`. It uses the same
 // separator as PATH.
 const SourcesVariable = "WEIR_FETCHED"
 
@@ -236,7 +236,7 @@ type MissingToolError struct {
 }
 
 func (e *MissingToolError) Error() string {
-	return fmt.Sprintf("%s is not installed but is required to download %s: %s; %s, or set WEIR_FETCHED to a directory created by `ops fetch`",
+	return fmt.Sprintf("%s is not installed but is required to download %s: %s; %s, or set WEIR_FETCHED to a directory created by `ops stack fetch`",
 		e.Tool, count(len(e.Items), "file"), phrase.JoinTruncated(e.Items, shownItems), e.Install)
 }
 
@@ -255,7 +255,7 @@ func (e *FetchError) Error() string {
 	if e.Err != nil {
 		s += ": " + e.Err.Error()
 	}
-	s += "; check network access to the source, or set WEIR_FETCHED to a directory created by `ops fetch`"
+	s += "; check network access to the source, or set WEIR_FETCHED to a directory created by `ops stack fetch`"
 	if e.Output != "" {
 		s += "; last output:\n" + e.Output
 	}

@@ -39,11 +39,12 @@ func actions() []action {
 		{"ops topic reassign", 4, 2, (*day).reassign},
 		{"ops topic reassign", 8, 0, (*day).moveSlowly},
 		{"ops maintenance enable", 2, 1, (*day).enableMaintenance},
+		{"ops drain", 0, 0, nil}, // part of enableMaintenance, and of the advice of ops verify
 		{"ops maintenance disable", 6, 1, (*day).disableMaintenance},
 		{"ops balance", 3, 1, harmless("ops balance --sample 0 --yes")},
-		{"ops topic balance", 1, 1, harmless("ops topic balance --yes")},
+		{"ops disk balance", 1, 1, harmless("ops disk balance --yes")},
 		{"ops topic elect", 2, 1, harmless("ops topic elect --yes")},
-		{"ops refresh", 1, 1, harmless("ops refresh")},
+		{"ops stack refresh", 1, 1, harmless("ops stack refresh")},
 		{"ops disk free", 1, 1, func(d *day) { d.perform(step{line: "ops disk free --yes " + machine(d.broker())}) }},
 		{"ops roll", 2, 1, (*day).roll},
 		{"", 4, 0, (*day).stopBroker},
@@ -348,7 +349,7 @@ func (d *day) enableMaintenance() {
 		d.maintenance[id] = false // a failed command may have recorded it too
 	}
 	if d.chance(50) {
-		r := d.perform(step{line: fmt.Sprintf("ops topic reassign --remove-broker %d --yes", id)})
+		r := d.perform(step{line: fmt.Sprintf("ops drain %d --yes", id)})
 		d.maintenance[id] = r.code == 0 && strings.Contains(d.ops("ops status").output, fmt.Sprintf("broker %d on %s is in maintenance", id, machine(id)))
 	}
 }

@@ -12,20 +12,21 @@ import (
 // member needs a decision.
 var excluded = map[string][]string{
 	"does not change the cluster": {
-		"validate", "schema", "fetch", "inventory", "certificate", "state show", "preflight", "preview", "drift", "migrate status", "status",
+		"stack schema", "stack fetch", "stack inventory", "stack env", "stack state show",
+		"validate", "certificate", "preflight", "preview", "drift", "migrate status", "status",
 		"describe broker", "describe controller", "describe topic", "describe group", "describe job", "doctor", "runs show", "top", "open",
 		"support-bundle", "topic list", "topic describe", "group list", "group describe", "group lag", "config get", "console consumer",
 		"backup list", "backup keygen", "connector list", "connector describe", "mirror status", "mirror verify", "user list",
 		"user certificates", "acl list", "logs", "job logs", "version", "man", "transaction list", "transaction describe",
 		"completion bash", "completion zsh", "completion fish", "completion powershell",
 	},
-	"changes only the project's files or its state": {"init", "export", "recover", "secret set", "secret reset", "state move", "state unlock"},
+	"changes only the project's files or its state": {"init", "stack export", "stack recover", "secret set", "secret reset", "stack state move", "stack state unlock"},
 	"runs after every step":                         {"verify"},
 	"is a rare procedure with tests of its own":     {"adopt", "down", "migrate rollback", "quorum recover", "disk accept-mount", "transaction abort"},
 	"only adds records":                             {"console producer", "bench producer", "bench consumer", "bench end-to-end"},
 	"runs what the user types, or injects faults":   {"ssh", "exec", "fault", "test"},
 	"needs authentication, which this cluster lacks": {
-		"env", "user add", "user password", "user delete", "acl delete", "quota delete",
+		"user credentials", "user add", "user password", "user delete", "acl delete", "quota delete",
 	},
 	"needs a component that this cluster lacks": {
 		"backup verify", "backup restore", "backup drill", "connector pause", "connector resume", "connector restart", "connector reset",

@@ -107,7 +107,7 @@ func (d *day) conclude(s step, r result, began time.Time) result {
 var (
 	errorLine = regexp.MustCompile(`(?m)^error: .*|\A.*\z`)
 	// commandWords matches the name of a command, without its arguments.
-	commandWords = regexp.MustCompile(`^ops (topic|config|group|maintenance|disk|quorum) \S+|^ops \S+|^\S+`)
+	commandWords = regexp.MustCompile(`^ops (topic|config|group|maintenance|disk|quorum|stack) \S+|^ops \S+|^\S+`)
 )
 
 func commandOf(line string) string { return commandWords.FindString(line) }

@@ -67,7 +67,7 @@ func (s *confluentCluster) postAdoptionChecks(t *testing.T) func(p project, stac
 		p.mustOps(t, 0, "config", "set", "broker", "2", "--unset", "num.io.threads", "--stack", stack, "--yes")
 		other := newTestProject(t)
 		p.mustOps(t, 0, "status", "--stack", stack)
-		other.mustOps(t, 0, append([]string{"recover", stack}, s.flags(t)...)...)
+		other.mustOps(t, 0, append([]string{"stack", "recover", stack}, s.flags(t)...)...)
 		wantNone(t, other.mustOps(t, 0, "preview", "--stack", stack).stdout, "restart service", "change file")
 		if r := p.mustOps(t, 0, "console", "consumer", "behavior", "--stack", stack, "--from-beginning", "--count", "3"); strings.Count(r.stdout, "\n") != 3 {
 			t.Errorf("three records are shown as %q", r.stdout)

@@ -43,7 +43,7 @@ func newBackupCluster(t *testing.T, stack, network string, brokers int) backupCl
 func (c backupCluster) up(t *testing.T, sections string) string {
 	t.Helper()
 	c.declare(t, sections)
-	defer c.run(t, 0, "env --client app")
+	defer c.run(t, 0, "user credentials app")
 	return c.run(t, 0, "up --yes --no-verify")
 }
 

@@ -144,10 +144,10 @@ func (p project) secrets(t *testing.T, stack string, secrets map[string]string) 
 	}
 }
 
-// pulumi runs the pulumi CLI with the environment variables that `ops env` prints.
+// pulumi runs the pulumi CLI with the environment variables that `ops stack env` prints.
 func (p project) pulumi(t *testing.T, input string, args ...string) string {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "sh", append([]string{"-ec", `eval "$(bin/ops env)"; pulumi "$@"`, "sh"}, args...)...)
+	cmd := exec.CommandContext(t.Context(), "sh", append([]string{"-ec", `eval "$(bin/ops stack env)"; pulumi "$@"`, "sh"}, args...)...)
 	cmd.Dir, cmd.Stdin = p.dir, strings.NewReader(input)
 	// Keep the pulumi CLI from writing to the real home directory.
 	cmd.Env = append(p.environ(), "PULUMI_HOME="+filepath.Join(p.dir, ".weir", "pulumi"))

@@ -68,7 +68,7 @@ func TestComponent_RotatesPassword_Soak(t *testing.T) {
 		want     error
 	}{{first, "the-first-password", broker.ErrWrongPassword}, {second, "the-second-password", nil}, {third, "the-third-password", nil}} {
 		if c.login.Password != c.password {
-			t.Errorf("ops env exported the password %q, want %q", c.login.Password, c.password)
+			t.Errorf("ops user credentials exported the password %q, want %q", c.login.Password, c.password)
 		}
 		if err := authenticateAll(t.Context(), c.login, []string{m.Address + ":9096"}); !errors.Is(err, c.want) {
 			t.Errorf("authenticating with %s: got %v, want %v", c.password, err, c.want)

@@ -76,8 +76,8 @@ func TestComponent_YAMLExample_Soak(t *testing.T) {
 		wantAll(t, ops(t, 0, "status", "--cluster", "audit"), "172.30.132.14")
 		wantAll(t, ops(t, 0, "topic", "list", "--cluster", "audit-"+stack), "trail")
 		wantNone(t, ops(t, 0, "topic", "list", "--cluster", "events"), "trail")
-		ops(t, 0, "env", "--client", "shop", "--cluster", "events")
-		wantAll(t, ops(t, 0, "env", "--client", "partner", "--cluster", "events"), "issued certificate")
+		ops(t, 0, "user", "credentials", "shop", "--cluster", "events")
+		wantAll(t, ops(t, 0, "user", "credentials", "partner", "--cluster", "events"), "issued certificate")
 		ops(t, 0, "roll", "--yes", "--only", "kafka-3", "--cluster", "events")
 		for _, cluster := range []string{"audit", "events"} {
 			wantAll(t, ops(t, 0, "verify", "--exit-when-healthy", "--cluster", cluster), "cluster "+cluster+"-"+stack+" is healthy")

@@ -144,7 +144,7 @@ func testComponent_GoExampleSurvivesReplacedMachine(t *testing.T) {
 		verified := s.p.mustOps(t, 0, "verify", "--exit-when-healthy", "--stack", stack).stdout
 		t.Log(verified)
 		wantAll(t, verified, "cluster events-"+stack+" is healthy")
-		s.p.mustOps(t, 0, "env", "--client", "shop", "--stack", stack)
+		s.p.mustOps(t, 0, "user", "credentials", "shop", "--stack", stack)
 		wantAll(t, s.p.mustOps(t, 2, "up", "--stack", stack).stderr, "cluster events is declared by a Pulumi program")
 		wantAll(t, s.p.mustOps(t, 1, "down", "--yes", "--stack", stack).stderr, "no changes were made")
 	})

@@ -163,7 +163,7 @@ func (p *pipeline) upgradesPlugin(t *testing.T) {
 
 func (p *pipeline) recoversStackFile(t *testing.T) {
 	lost := sshStack{project: newTestProject(t), name: "anew"}
-	lost.mustOps(t, 0, slices.Concat([]string{"recover", lost.name}, authorizeNewKey(t, p.machines))...)
+	lost.mustOps(t, 0, slices.Concat([]string{"stack", "recover", lost.name}, authorizeNewKey(t, p.machines))...)
 	text, err := os.ReadFile(filepath.Join(lost.dir, "Pulumi.anew.yaml"))
 	if err != nil {
 		t.Fatal(err)

@@ -49,13 +49,13 @@ func TestBroker_LeavesClusterOnlyAfterDrain_Soak(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := p.mustOps(t, 1, "up", "--stack", stackName, "--no-verify")
-	wantAll(t, r.all(), "cannot remove broker 3 on weir-4: it still has replicas of ", "moved-away-0", "ops topic reassign --stack "+stackName+" --remove-broker 3")
+	wantAll(t, r.all(), "cannot remove broker 3 on weir-4: it still has replicas of ", "moved-away-0", "ops drain --stack "+stackName+" 3")
 	if pid := mainPID(t, "weir-4", "weir-kafka.service"); pid == "0" {
 		t.Error("the broker that was refused to leave does not run any more")
 	}
 
 	reassign(t, map[string][]int32{"moved-away": {0, 1, 2}})
-	p.mustOps(t, 0, "topic", "reassign", "--remove-broker", "3", "--stack", stackName, "--yes")
+	p.mustOps(t, 0, "drain", "3", "--stack", stackName, "--yes")
 	r = p.mustOps(t, 0, "preview", "--stack", stackName)
 	wantAll(t, r.stdout, "weir-4", "stop service weir-kafka.service", "it is being removed")
 	p.mustOps(t, 0, "up", "--stack", stackName)

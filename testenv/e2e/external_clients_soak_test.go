@@ -65,12 +65,12 @@ const clientsTimeout = 90 * time.Second
 type outside struct {
 	testenv.Machine
 	dir string
-	// users holds the directory that ops env wrote for each user.
+	// users holds the directory that ops user credentials wrote for each user.
 	users []string
 }
 
 // Java and librdkafka clients that reach the brokers only through a TCP proxy, under other names, produce and consume with
-// SCRAM, mTLS and OAuth. They have only the files that ops env wrote, and lose nothing in a rolling restart.
+// SCRAM, mTLS and OAuth. They have only the files that ops user credentials wrote, and lose nothing in a rolling restart.
 func TestExternalClients_ProduceAndConsumeThroughProxy_Soak(t *testing.T) {
 	p, o := newTestProject(t), newOutside(t)
 	provider := kafkatest.NewIdentityProvider(t, outsideGateway, 22520)
@@ -95,7 +95,7 @@ func TestExternalClients_ProduceAndConsumeThroughProxy_Soak(t *testing.T) {
 		t.Setenv("WEIR_OAUTH_CLIENT_SECRET", provider.Client.Secret)
 		export := func(user, listener string, more ...string) {
 			o.users = append(o.users, filepath.Join(o.dir, user))
-			t.Log(ops(t, append([]string{"env", "--client", user, "--listener", listener, "--dir", filepath.Join(o.dir, user)}, more...)...))
+			t.Log(ops(t, append([]string{"user", "credentials", user, "--listener", listener, "--dir", filepath.Join(o.dir, user)}, more...)...))
 		}
 		export("shop", "PUBLIC")
 		export("etl", "PUBLIC", "--client-id", provider.Client.ID)

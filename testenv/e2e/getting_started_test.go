@@ -58,7 +58,7 @@ apt-get update -qq && apt-get install -qq kcat`)
 		}
 	})
 	step(t, "users with one permission", func(t *testing.T) {
-		export := func(user string) string { return inGuideProject + "ops env --stack prod --client " + user + "\n" }
+		export := func(user string) string { return inGuideProject + "ops user credentials --stack prod " + user + "\n" }
 		python := func(user string) string { return "~/kafka-venv/bin/python client-" + user + "/example.py" }
 		for _, reader := range []string{"audit", "billing"} {
 			wantAll(t, d.run(t, export(reader)+python(reader)), "read: hello")

@@ -157,7 +157,7 @@ func testKRaft_Lifecycle(t *testing.T) {
 			return replicas
 		}
 		had := second()
-		wantAll(t, k.mustOps(t, 0, "topic", "balance", "--yes", "--stack", kraftStack).stdout, "/var/lib/weir/second", " complete: moved ")
+		wantAll(t, k.mustOps(t, 0, "disk", "balance", "--yes", "--stack", kraftStack).stdout, "/var/lib/weir/second", " complete: moved ")
 		for i, n := range second() {
 			if n <= had[i] {
 				t.Errorf("%s has %d replicas on its second disk, and had %d before they were balanced", k.machines[i].Name, n, had[i])

@@ -222,7 +222,7 @@ func newMirrorLab(t *testing.T) *mirrorLab {
 	m.next.declare(t, m.base)
 	m.next.setSecret(t, "password.shop", mirrorPassword)
 	m.next.up(t, 0, m.base)
-	m.next.run(t, 0, "env", "--client", "auditor")
+	m.next.run(t, 0, "user", "credentials", "auditor")
 	ca := m.next.ca(t, m.next.name).Certificate
 	m.source = newKafkaEnd(t, m.old.machines[0].Address+":9092", nil)
 	m.target = newKafkaEnd(t, m.next.machines[0].Address+":9096", &broker.Login{User: "shop", Password: mirrorPassword, Mechanism: "SCRAM-SHA-512", Authority: ca})

@@ -193,7 +193,7 @@ func findPulumi(t *testing.T) string {
 	return path
 }
 
-// fetchedSoftware runs ops fetch for a new stack of SSH machines and returns the download directory.
+// fetchedSoftware runs ops stack fetch for a new stack of SSH machines and returns the download directory.
 func fetchedSoftware(t *testing.T, m testenv.Machine) string {
 	t.Helper()
 	p, dir := newTestProject(t), t.TempDir()
@@ -228,7 +228,7 @@ func wantPipeline(t *testing.T, d workstation) {
 	}
 	const checkout = `rm -rf /root/runner && mkdir /root/runner && cd /root/runner && cp /root/our/kafka/Pulumi*.yaml . && export GITHUB_STEP_SUMMARY=summary.md && `
 	const protected = checkout + `export PULUMI_CONFIG_PASSPHRASE="$(cat /root/our/kafka/.weir/passphrase)" && `
-	d.run(t, "install -d /srv/states; cd /root/our/kafka && ops state move file:///srv/states")
+	d.run(t, "install -d /srv/states; cd /root/our/kafka && ops stack state move file:///srv/states")
 	wantAll(t, d.run(t, checkout+steps[0]+" && cat summary.md"), "Pulumi.shop.yaml is valid")
 	wantAll(t, d.run(t, protected+steps[1]+" && cat summary.md"), "### Stack shop", ": no changes")
 	wantAll(t, d.run(t, protected+"WEIR_FETCHED=/srv/fetched "+steps[2]), "no changes, checked in")

@@ -131,7 +131,7 @@ func (c reassignCluster) keepsDrainedBrokerEmpty(t *testing.T, cordon string) {
 	admin := c.admin(t)
 	c.create(t, "large", slowMove, []int32{4})
 	c.run(t, 0, "maintenance enable k-4 --reason bad-disk --yes")
-	drain := c.start(t, "topic reassign --remove-broker 4 --throttle 1 --yes")
+	drain := c.start(t, "drain 4 --throttle 1 --yes")
 	drain.until(t, "the move has begun", reassigning(admin, "large"))
 	wantNone(t, c.run(t, 0, "drift"), broker.Cordoned)
 	drain.wait(t, 0)

@@ -97,7 +97,7 @@ func TestPlugins_Lifecycle_Soak(t *testing.T) {
 
 	step(t, "recover", func(t *testing.T) {
 		p := newTestProject(t)
-		output := p.mustOps(t, 0, slices.Concat([]string{"recover", "anew"}, authorizeNewKey(t, k.machines))...).all()
+		output := p.mustOps(t, 0, slices.Concat([]string{"stack", "recover", "anew"}, authorizeNewKey(t, k.machines))...).all()
 		wantAll(t, output, "the lock file of plugin quotas cannot be recovered")
 		text, err := os.ReadFile(filepath.Join(p.dir, "Pulumi.anew.yaml"))
 		if err != nil {

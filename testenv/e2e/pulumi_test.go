@@ -132,7 +132,7 @@ func testPulumiCLI_SharesStackWithOps(t *testing.T) {
 // expectedNoChanges is the pulumi CLI's exit code when --expect-no-changes finds changes.
 const expectedNoChanges = 7
 
-// shell simulates a user's shell after eval "$(bin/ops env)".
+// shell simulates a user's shell after eval "$(bin/ops stack env)".
 type shell struct {
 	p     project
 	stack string
@@ -159,7 +159,7 @@ func newShell(t *testing.T, p project, stack string) shell {
 // command returns an unstarted command line. The environment starts out with another project's passphrase, like that of
 // a user who has several projects.
 func (s shell) command(ctx context.Context, line string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, "sh", "-c", `eval "$(bin/ops env --stack "$1")" && `+line, "sh", s.stack)
+	cmd := exec.CommandContext(ctx, "sh", "-c", `eval "$(bin/ops stack env --stack "$1")" && `+line, "sh", s.stack)
 	cmd.Dir = s.p.dir
 	cmd.Env = append(s.p.environ(), "PATH="+s.path, "PWD="+s.p.dir, "PULUMI_CONFIG_PASSPHRASE=of another project",
 		"PULUMI_HOME="+filepath.Join(s.p.dir, ".weir", "pulumi"), "PULUMI_SKIP_UPDATE_CHECK=true")

@@ -24,7 +24,7 @@ func TestQuorumRecovery_ManualSavesLastCopy_Soak(t *testing.T) {
 	c := newProcedureCluster(t)
 	c.declare(t, 3, newestKafka+", dataDirs: [/disk1/kafka, /disk2/kafka]", "topics: [{name: orders, partitions: 1, config: {segment.ms: 200}}]")
 	c.run(t, "up", "--yes", "--no-verify")
-	c.run(t, "topic", "balance", "--empty", "/disk1/kafka", "--yes")
+	c.run(t, "disk", "balance", "--empty", "/disk1/kafka", "--yes")
 
 	orders := newLedger("orders", c.addresses(3, 9092), loadConfig())
 	orders.mustWrite(t)

@@ -267,7 +267,7 @@ func cordon(t *testing.T, admin sarama.ClusterAdmin, id int32, dirs string) {
 }
 
 func (c reassignCluster) warnsAboutRackSpread(t *testing.T) {
-	wantAll(t, c.run(t, 0, "topic reassign --remove-broker 4 --dry-run"), "warning: reduced rack fault tolerance: orders-0, orders-1", "all replicas in rack north")
+	wantAll(t, c.run(t, 0, "drain 4 --dry-run"), "warning: reduced rack fault tolerance: orders-0, orders-1", "all replicas in rack north")
 }
 
 func (c reassignCluster) readsForeignTimestamps(t *testing.T) {
@@ -313,7 +313,7 @@ func (c reassignCluster) drainsWhileTopicsChange(t *testing.T) {
 	for _, topic := range []string{"b-deleted", "c-recreated", "growing"} {
 		c.create(t, topic, 0, []int32{1, 4})
 	}
-	drain := c.start(t, "topic reassign --remove-broker 4 --batch 1 --throttle 1 --yes")
+	drain := c.start(t, "drain 4 --batch 1 --throttle 1 --yes")
 	drain.until(t, "the first batch has started", reassigning(admin, "a-large"))
 	for _, topic := range []string{"b-deleted", "c-recreated"} {
 		if err := admin.DeleteTopic(topic); err != nil {
@@ -402,7 +402,7 @@ func (c reassignCluster) cancelsMovesToDeadBroker(t *testing.T) {
 	if err := admin.AlterPartitionReassignments("big", [][]int32{{1, 4}}); err != nil {
 		t.Fatal(err)
 	}
-	wantAll(t, c.run(t, 0, "topic reassign --remove-broker 4 --yes"), "cancelled another tool's move of big-0")
+	wantAll(t, c.run(t, 0, "drain 4 --yes"), "cancelled another tool's move of big-0")
 	wantNoReplicaOn(t, admin, 4, "big", "stranded")
 	if got := replicasOfTopic(t, admin, "big")[0]; !slices.Equal(got, []int32{1, 2}) {
 		t.Errorf("big-0 has replicas %v, want its original ones", got)

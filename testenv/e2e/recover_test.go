@@ -34,13 +34,13 @@ func testRecover_RebuildsStackFileWithoutRestart(t *testing.T) {
 		all = append(all, machine(name))
 	}
 	flags := authorizeNewKey(t, all)
-	r := p.mustOps(t, 0, slices.Concat([]string{"recover", "anew"}, flags)...)
+	r := p.mustOps(t, 0, slices.Concat([]string{"stack", "recover", "anew"}, flags)...)
 	wantCleanOutput(t, r, nil)
 	text, err := os.ReadFile(filepath.Join(p.dir, "Pulumi.anew.yaml"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("ops recover said:\n%s\nand wrote\n%s", r.stdout, text)
+	t.Logf("ops stack recover said:\n%s\nand wrote\n%s", r.stdout, text)
 	wantAll(t, string(text), "name: "+stackName+"\n", "zookeeper:\n      heap: 256m\n      jvmOptions: -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:SharedArchiveFile=/var/cache/weir/kafka-3.9.2.jsa\n    kafka:\n      heap: 512m\n",
 		"- {name: user-behavior-topic, partitions: 3}\n", "- {name: producer, kind: producer, machine: weir-1, topic: user-behavior-topic}\n",
 		"- {name: popularity, kind: popularity, machine: weir-2, topic: user-behavior-topic, http: {access: public}}\n")
@@ -48,7 +48,7 @@ func testRecover_RebuildsStackFileWithoutRestart(t *testing.T) {
 	if first, last := strings.Index(string(text), "name: weir-1,"), strings.Index(string(text), "name: weir-3,"); first < 0 || first > last {
 		t.Errorf("the machines are not in their order:\n%s", text)
 	}
-	refused := p.mustOps(t, 2, slices.Concat([]string{"recover", "anew"}, flags)...)
+	refused := p.mustOps(t, 2, slices.Concat([]string{"stack", "recover", "anew"}, flags)...)
 	wantAll(t, refused.stderr, "will not be overwritten")
 
 	r = p.mustOps(t, 0, "preview", "--stack", "anew")

@@ -191,7 +191,7 @@ func TestAlerts_SurviveLossOfFirstMachine_Soak(t *testing.T) {
 
 	step(t, "recover the stack file", func(t *testing.T) {
 		p := newTestProject(t)
-		p.mustOps(t, 0, append([]string{"recover", "anew"}, authorizeNewKey(t, []testenv.Machine{a.machines[1], a.machines[2], receiver.Machine})...)...)
+		p.mustOps(t, 0, append([]string{"stack", "recover", "anew"}, authorizeNewKey(t, []testenv.Machine{a.machines[1], a.machines[2], receiver.Machine})...)...)
 		text, err := os.ReadFile(filepath.Join(p.dir, "Pulumi.anew.yaml"))
 		if err != nil {
 			t.Fatal(err)

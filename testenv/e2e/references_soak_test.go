@@ -107,7 +107,7 @@ func TestSecretReferencesAndJournal_Soak(t *testing.T) {
 			wantLine(t, commit, action)
 		}
 		dir := filepath.Join(t.TempDir(), "client")
-		ops(t, 0, "env --client shop --dir "+dir)
+		ops(t, 0, "user credentials shop --dir "+dir)
 		wantAll(t, sh(t, "cat "+dir+"/client.properties"), `password="`+shopPassword+`"`)
 	})
 	step(t, "no line without a change", func(t *testing.T) {

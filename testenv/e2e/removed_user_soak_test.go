@@ -69,7 +69,7 @@ func TestSecurity_RemovedUsersRegainNothing_Soak(t *testing.T) {
 	}
 
 	// If the cluster is already secured again, verify finds the leftovers.
-	ops(0, "env", "--client", "till", "--dir", t.TempDir())
+	ops(0, "user", "credentials", "till", "--dir", t.TempDir())
 	up("security: {},", "users: {shop: {read: [prices]}}")
 	on(t, m, tools+"kafka-acls.sh --bootstrap-server 172.30.11.11:9091 --command-config /etc/weir/kafka/login.properties --add --allow-principal User:till --operation Write --topic orders")
 	wantAll(t, ops(10, "verify", "--only", "access"), "user till was removed from the stack file", "ops acl delete")

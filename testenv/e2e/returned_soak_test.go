@@ -66,9 +66,9 @@ func TestUp_KeepsReturnedBrokerUntilDrained_Soak(t *testing.T) {
 
 	wantAll(t, c.run(t, 1, "roll --yes"), "nothing was restarted: k-2 was removed from the stack while unreachable")
 	for _, command := range []string{"preview", "up --yes --no-verify"} {
-		wantAll(t, c.run(t, 1, command), "broker 1 has replicas of late-0", "--remove-broker 1")
+		wantAll(t, c.run(t, 1, command), "broker 1 has replicas of late-0", "drain it with `", "ops drain ", " 1`, or add the machine")
 	}
-	c.run(t, 0, "topic reassign --remove-broker 1 --yes")
+	c.run(t, 0, "drain 1 --yes")
 	c.run(t, 0, "up --yes --no-verify")
 	if state := on(t, last, "systemctl is-active "+kafkaUnit+" || true"); state != "inactive\n" {
 		t.Errorf("the broker on k-2 is %s", state)

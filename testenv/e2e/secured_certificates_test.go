@@ -32,7 +32,7 @@ func newRequest(t *testing.T, dir string) string {
 	return request
 }
 
-// exportedTLSConfig returns a TLS configuration with the PEM files that ops env wrote to dir.
+// exportedTLSConfig returns a TLS configuration with the PEM files that ops user credentials wrote to dir.
 func exportedTLSConfig(t *testing.T, dir string) *tls.Config {
 	t.Helper()
 	read := func(name string) string {
@@ -49,7 +49,7 @@ func exportedTLSConfig(t *testing.T, dir string) *tls.Config {
 // user's permissions and are listed.
 func (c securedCluster) testClientCertificates(t *testing.T) {
 	generated, requested := t.TempDir(), t.TempDir()
-	env := []string{"env", "--stack", securedStack, "--client", "till", "--dir"}
+	env := []string{"user", "credentials", "--stack", securedStack, "till", "--dir"}
 	c.mustOps(t, 0, append(env, generated)...)
 	c.mustOps(t, 0, append(env, generated)...) // a renewal
 	wantAll(t, c.mustOps(t, 0, append(env, requested, "--csr", newRequest(t, requested), "--days", "30")...).stderr, "for CN=till,OU=users")

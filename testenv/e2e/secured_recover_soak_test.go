@@ -20,7 +20,7 @@ func TestRecover_SecuredClusterWithoutCAKey_Soak(t *testing.T) {
 	c.declare(t, true)
 	c.up(t, "--no-verify")
 	seller := c.testRotation(t, c.login(t, "seller"))
-	c.mustOps(t, 0, "env", "--stack", securedStack, "--client", "till", "--dir", t.TempDir())
+	c.mustOps(t, 0, "user", "credentials", "--stack", securedStack, "till", "--dir", t.TempDir())
 	external := newExternalAccess(t, c)
 	external.testAdd(t, seller)
 	external.idp.Stop()
@@ -36,7 +36,7 @@ func (c securedCluster) testRecover(t *testing.T, client broker.Login, balancerP
 		on(t, m, "rm /etc/weir/kafka/authority-*.key")
 	}
 	p := newTestProject(t)
-	p.mustOps(t, 0, append([]string{"recover", "anew"}, authorizeNewKey(t, c.machines)...)...)
+	p.mustOps(t, 0, append([]string{"stack", "recover", "anew"}, authorizeNewKey(t, c.machines)...)...)
 	text, err := os.ReadFile(filepath.Join(p.dir, "Pulumi.anew.yaml"))
 	if err != nil {
 		t.Fatal(err)

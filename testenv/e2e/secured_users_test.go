@@ -41,11 +41,11 @@ func (c securedCluster) login(t *testing.T, user string) broker.Login {
 	return c.project.login(t, securedStack, user)
 }
 
-// login returns the client credentials that ops env writes for a user.
+// login returns the client credentials that ops user credentials writes for a user.
 func (p project) login(t *testing.T, stack, user string) broker.Login {
 	t.Helper()
 	dir := t.TempDir()
-	p.mustOps(t, 0, "env", "--client", user, "--dir", dir, "--stack", stack)
+	p.mustOps(t, 0, "user", "credentials", user, "--dir", dir, "--stack", stack)
 	l := broker.Login{User: user}
 	for name, into := range map[string]*string{"sasl.password": &l.Password, "sasl.mechanisms": &l.Mechanism} {
 		text, err := os.ReadFile(filepath.Join(dir, "librdkafka.conf"))

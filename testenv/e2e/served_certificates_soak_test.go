@@ -126,7 +126,7 @@ func TestServedCertificates_OwnKeyStoreAndOAuth_Soak(t *testing.T) {
 	t.Run("clients", func(t *testing.T) {
 		dir := t.TempDir()
 		t.Setenv("WEIR_OAUTH_CLIENT_SECRET", provider.Client.Secret)
-		o.want(t, 0, "env", "--client", "etl", "--client-id", "etl", "--listener", "EXTERNAL", "--dir", dir)
+		o.want(t, 0, "user", "credentials", "etl", "--client-id", "etl", "--listener", "EXTERNAL", "--dir", dir)
 		runOnHost(t, `PYTHONPATH=$2 python3 -B "$1/example.py"`, dir, filepath.Join(repositoryOf(t), "bin", "python"))
 		runOnHost(t, `java `+quickJVM+` -cp "$2/libs/*" "$1/Example.java"`, dir, kafkatest.Software(t, "4.4.0"))
 	})

@@ -73,7 +73,7 @@ func (s *smoke) cutOver(t *testing.T) {
 	if after := s.next.pids(t, "weir-kafka.service"); after != before {
 		t.Errorf("adding components restarted brokers: processes %q, were %q", after, before)
 	}
-	s.next.run(t, 0, "env", "--client", "app")
+	s.next.run(t, 0, "user", "credentials", "app")
 	if s.copied = s.asApp().records(t, mirrored); len(s.copied) != s.sent {
 		t.Errorf("kcat read %d records, want %d", len(s.copied), s.sent)
 	}

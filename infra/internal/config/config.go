@@ -560,15 +560,15 @@ type OAuth struct {
 	// CACertificate is the PEM text of the CA that signs the provider's HTTPS certificate. Defaults to the public
 	// CAs that Java trusts.
 	CACertificate string `yaml:"caCertificate"`
-	// TokenURL is the provider's token endpoint, which `ops env --client` writes into the client's settings.
+	// TokenURL is the provider's token endpoint, which `ops user credentials` writes into the client's settings.
 	// Optional.
 	TokenURL string `yaml:"tokenUrl"`
-	// Scope is the scope that clients request, which `ops env --client` also writes. Optional.
+	// Scope is the scope that clients request, which `ops user credentials` also writes. Optional.
 	Scope string `yaml:"scope"`
 	// AudienceClaim is the claim that must contain `audience`, such as `scope` for Amazon Cognito, whose access tokens
 	// have no `aud`. Defaults to `aud`.
 	AudienceClaim string `yaml:"audienceClaim" json:",omitempty"`
-	// RequestAudience makes the clients of `ops env --client` send `audience` as a parameter of their token requests,
+	// RequestAudience makes the clients of `ops user credentials` send `audience` as a parameter of their token requests,
 	// which Auth0 requires. Defaults to `false`.
 	RequestAudience bool `yaml:"requestAudience" json:",omitempty"`
 }
@@ -749,13 +749,13 @@ type TopicRules struct {
 // in "prices.*".
 type User struct {
 	// Authentication is how the user authenticates: `scram` with a password, `mtls` with a client certificate from
-	// `ops env --client`, or `oauth` with a token, which requires `kafka.security.oauth`. Defaults to `scram`.
+	// `ops user credentials`, or `oauth` with a token, which requires `kafka.security.oauth`. Defaults to `scram`.
 	Authentication string `yaml:"authentication" json:",omitempty"`
 	// Subject is the value of the principal claim in the tokens of a user with `authentication: oauth`. Defaults to the
 	// user's name.
 	Subject string `yaml:"subject" json:",omitempty"`
 	// Unmonitored excludes the client certificates of a user with `authentication: mtls` from the expiry metrics and alerts.
-	// `ops export` sets it, because monitoring covers only the certificates from `ops env --client`.
+	// `ops stack export` sets it, because monitoring covers only the certificates from `ops user credentials`.
 	Unmonitored bool `yaml:"unmonitored" json:",omitempty"`
 	// Write lists the topics that the user may produce to.
 	Write []string `yaml:"write"`

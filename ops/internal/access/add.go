@@ -20,7 +20,7 @@ func (a commands) addUserCommand() *cobra.Command {
 		Use:   "add NAME",
 		Short: "Add a user to the stack file",
 		Long: `Add a user and its ACLs to the users section of the stack file. The next ops up creates the user.
-Get its password, certificate or OAuth settings with ops env --client NAME.
+Get its password, certificate or OAuth settings with ops user credentials NAME.
 
 A topic or group name that ends in * is a prefix pattern.`,
 		Example: `  ops user add shop --write orders --read 'prices.*' --group 'shop.*'`,

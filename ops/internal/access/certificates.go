@@ -15,7 +15,7 @@ func (a commands) certificatesCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "certificates [USER]",
 		Short: "List the client certificates that were issued, with their expiry",
-		Long: `List the client certificates that any operator has issued with ops env --client. The list is stored
+		Long: `List the client certificates that any operator has issued with ops user credentials. The list is stored
 in the cluster. It omits the certificates of jobs, which ops up renews, and certificates that no
 longer work and need no replacement.`,
 		Args: app.AtMostOne, ValidArgsFunction: a.completeUser,

@@ -13,6 +13,7 @@ import (
 	"weir/ops/internal/app"
 	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/stacks"
 	"weir/ops/internal/ui/table"
 	"weir/provision/hint"
 	"weir/provision/phrase"
@@ -24,11 +25,13 @@ type commands struct{ *app.App }
 // Commands returns the commands that manage users and ACLs.
 func Commands(a *app.App) []*cobra.Command {
 	c := commands{a}
-	user := &cobra.Command{Use: "user", Short: "Manage the users of a secured cluster and their credentials"}
+	user := &cobra.Command{Use: "user", Short: "Add, list and delete users, issue client credentials, and change passwords"}
 	acls := &cobra.Command{Use: "acl", Short: "List ACLs and delete undeclared ones"}
 	quotas := &cobra.Command{Use: "quota", Short: "Delete undeclared quotas"}
+	credentials := stacks.CredentialsCommand(a)
+	credentials.ValidArgsFunction = c.completeUser
 	return []*cobra.Command{
-		app.Subcommands(user, c.listUsersCommand(), c.addUserCommand(), c.passwordCommand(), c.certificatesCommand(), c.deleteUserCommand()),
+		app.Subcommands(user, c.listUsersCommand(), c.addUserCommand(), credentials, c.passwordCommand(), c.certificatesCommand(), c.deleteUserCommand()),
 		app.Subcommands(acls, c.listACLsCommand(), c.deleteACLsCommand()),
 		app.Subcommands(quotas, c.deleteQuotasCommand()),
 	}

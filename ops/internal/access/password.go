@@ -27,7 +27,7 @@ func (a commands) passwordCommand() *cobra.Command {
 		Short: "Rotate a user's password, or revoke the old one",
 		Long: `Run ops up and generate a new password for a user. The old password remains valid, so clients can
 be updated one at a time. They need both the new password and its SASL mechanism, which you can get
-with ops env --client NAME. When no client uses the old password, revoke it with --revoke-old.
+with ops user credentials NAME. When no client uses the old password, revoke it with --revoke-old.
 
 A user can have one password for SCRAM-SHA-512 and one for SCRAM-SHA-256, so each rotation switches
 to the other mechanism. If the stack's state was lost, weir cannot tell which password is the old
@@ -37,7 +37,7 @@ With custom kafka.listeners, weir neither generates nor stores passwords. The co
 for a password, or reads it from standard input, and sets it for the SCRAM mechanisms that the
 listeners enable. It replaces the old password immediately. The user does not have to be declared.`,
 		Example: `  ops user password shop
-  ops env --client shop
+  ops user credentials shop
   ops user password shop --revoke-old`,
 		Args: app.ExactlyOne, ValidArgsFunction: a.completeUser,
 	}
@@ -64,7 +64,7 @@ listeners enable. It replaces the old password immediately. The user does not ha
 		}
 		if method := s.Config.Users[args[0]].Authentication; method != "" && method != access.SCRAM {
 			return exit.Usage(hint.Wrap(fmt.Errorf("user %s authenticates with %s, and has no password", args[0], method),
-				"to get its credentials, run `ops env --client %s`", args[0]))
+				"to get its credentials, run `ops user credentials %s`", args[0]))
 		}
 		if endOld != "" {
 			return a.revokeOldPassword(c.Context(), s.Stack, k, args[0], endOld)
@@ -114,7 +114,7 @@ func (a commands) newPassword(ctx context.Context, s *app.OpenedStack, k *app.Co
 		mechanisms, err := admin.Passwords(ctx, name)
 		if err == nil && len(mechanisms[name]) > 1 {
 			err = hint.Wrap(fmt.Errorf("user %s still has an old password from the previous rotation", name),
-				"once all clients use the new password (`ops env --client %s`), run `ops user password %[1]s --revoke-old`", name)
+				"once all clients use the new password (`ops user credentials %s`), run `ops user password %[1]s --revoke-old`", name)
 		}
 		return err
 	})
@@ -131,7 +131,7 @@ func (a commands) newPassword(ctx context.Context, s *app.OpenedStack, k *app.Co
 	if err := up.With(ctx, a.App, k.Yes, rotate); err != nil && !errors.Is(err, exit.Unhealthy) {
 		return err
 	}
-	a.Console.Note(fmt.Sprintf("user %s has a new password, which you can get with `ops env --client %[1]s`; the old password remains valid until you run `ops user password %[1]s --revoke-old`", name))
+	a.Console.Note(fmt.Sprintf("user %s has a new password, which you can get with `ops user credentials %[1]s`; the old password remains valid until you run `ops user password %[1]s --revoke-old`", name))
 	return nil
 }
 

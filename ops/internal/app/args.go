@@ -78,7 +78,9 @@ func Subcommands(c *cobra.Command, verbs ...*cobra.Command) *cobra.Command {
 	c.RunE = func(c *cobra.Command, args []string) error {
 		var names []string
 		for _, verb := range c.Commands() {
-			names = append(names, verb.Name())
+			if !verb.Hidden {
+				names = append(names, verb.Name())
+			}
 		}
 		slices.Sort(names)
 		text := strings.Join(names, ", ")

@@ -73,14 +73,14 @@ func (a *App) declared(ctx context.Context, p drive.Project, s *drive.Stack) (in
 	return config.Inventory(p.Root), nil
 }
 
-// ReadInventory reads a file written by ops inventory. Relative paths are resolved against the file's
+// ReadInventory reads a file written by ops stack inventory. Relative paths are resolved against the file's
 // directory. Unknown fields are rejected, because they may be a misspelled address or key field.
 func ReadInventory(file string) (inventory.Cluster, error) {
 	var c inventory.Cluster
 	f, err := os.Open(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return c, hint.Wrap(fmt.Errorf("inventory file %s does not exist", file),
-			"create it in the stack's project directory with `ops inventory > %s`", file)
+			"create it in the stack's project directory with `ops stack inventory > %s`", file)
 	}
 	if err != nil {
 		return c, err
@@ -93,10 +93,10 @@ func ReadInventory(file string) (inventory.Cluster, error) {
 	switch {
 	case errors.As(err, &noJSON):
 		return c, hint.Wrap(fmt.Errorf("inventory file %s is not valid JSON: %w", file, err),
-			"--inventory expects the output of `ops inventory`; to use a stack file, pass --stack instead")
+			"--inventory expects the output of `ops stack inventory`; to use a stack file, pass --stack instead")
 	case err != nil:
 		return c, hint.Wrap(fmt.Errorf("invalid inventory file %s: %w", file, err),
-			"--inventory expects the output of `ops inventory`")
+			"--inventory expects the output of `ops stack inventory`")
 	}
 	c.Complete()
 	dir, err := filepath.Abs(filepath.Dir(file))

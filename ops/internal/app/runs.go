@@ -73,11 +73,14 @@ func UnfinishedCommand(logs runlog.Dir) (command string) {
 	return ""
 }
 
+// reassignCommands lists the commands that only move replicas, including their former names.
+var reassignCommands = []string{"topic reassign", "balance", "drain", "disk balance", "topic balance"}
+
 // CheckNoRun returns an error if another run is changing the cluster, because that run would fail if its
 // machines went away. Partition reassignments are ignored, because they do not need any machine and can take
 // hours.
 func (a *App) CheckNoRun() error {
-	if run := a.RunInProgress("reassign", "balance"); run != "" {
+	if run := a.RunInProgress(reassignCommands...); run != "" {
 		return hint.Wrap(fmt.Errorf("no changes were made: %s", run), "try again after it finishes")
 	}
 	return nil
@@ -230,8 +233,8 @@ func endOf(err error, interrupted bool, took time.Duration) *runlog.End {
 	return end
 }
 
-// RunInProgress describes the run that is currently changing the cluster, or returns "". Runs whose command
-// contains one of the words in except are ignored.
+// RunInProgress describes the run that is currently changing the cluster, or returns "". Runs of the commands
+// in except are ignored.
 func (a *App) RunInProgress(except ...string) string {
 	logs, _, err := a.RunLogs()
 	if err != nil {
@@ -242,7 +245,7 @@ func (a *App) RunInProgress(except ...string) string {
 		return "" // ops runs reports problems with the log
 	}
 	for _, r := range runs {
-		ignored := slices.ContainsFunc(strings.Fields(r.Command), func(word string) bool { return slices.Contains(except, word) })
+		ignored := slices.ContainsFunc(except, func(command string) bool { return strings.HasPrefix(r.Command+" ", command+" ") })
 		if r.Outcome == runlog.Running && r.ID != a.run && !ignored {
 			command := "`ops " + r.Command + "`"
 			if r.Command == runlog.PulumiCommand {

@@ -78,3 +78,26 @@ func TestUnfinished_UsesLastRunThatChangedStack(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckNoRun_IgnoresOnlyReassignments(t *testing.T) {
+	for command, ignored := range map[string]bool{
+		"drain 3 --yes": true, "balance": true, "disk balance --yes": true, "topic balance": true, "topic reassign t --to 1": true,
+		"roll --stack drain": false, "topic delete balance": false, "disk free m1": false,
+	} {
+		p := drive.Project{Root: t.TempDir()}
+		if err := newfile.Write(p.Root+"/Pulumi.yaml", []byte("name: weir\nruntime: go\n"), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		log, err := p.Runs("prod").Begin(runlog.Begin{Command: command}, time.Now)
+		if err != nil {
+			t.Fatal(err)
+		}
+		a := &App{Console: &ui.Console{Out: io.Discard, Err: io.Discard}, Dir: p.Root, Stack: "prod"}
+		if err := a.CheckNoRun(); (err == nil) != ignored {
+			t.Errorf("during ops %s: got %v, want it to be ignored: %t", command, err, ignored)
+		}
+		if err := log.Close(); err != nil {
+			t.Fatal(err)
+		}
+	}
+}

@@ -218,7 +218,7 @@ func (a *App) Guard(ctx context.Context, s *connection.Session) error {
 // wrongClusterHint returns advice for a cluster ID mismatch.
 func (a *App) wrongClusterHint() string {
 	if a.Inventory != "" {
-		return "no changes were made; if the cluster was recreated, export a new inventory with `ops inventory`"
+		return "no changes were made; if the cluster was recreated, export a new inventory with `ops stack inventory`"
 	}
 	return "no changes were made; if the cluster was recreated intentionally, record its new id with `ops up --stack " + a.Stack + "`"
 }

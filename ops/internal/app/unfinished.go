@@ -35,7 +35,7 @@ func (a *App) RecordedFacts(c inventory.Cluster) procedure.Facts {
 	saved := p.State(a.Stack)
 	logs := p.Runs(a.Stack)
 	f.Update = saved.Attempt(a.LastUnfinished() == "up")
-	if f.Update != nil && (a.RunInProgress("reassign", "balance") != "" || UnfinishedCommand(logs) == "down") {
+	if f.Update != nil && (a.RunInProgress(reassignCommands...) != "" || UnfinishedCommand(logs) == "down") {
 		f.Update = nil
 	}
 	if f.Update != nil && a.SelectsClusterResource() {
@@ -121,7 +121,7 @@ func (a *App) UnfinishedWith(ctx context.Context, s *connection.Session, query f
 	f := a.RecordedFacts(s.Cluster)
 	query(&f)
 	f.Roll = <-roll
-	if command := <-resume; command != "" && a.RunInProgress("reassign", "balance") == "" {
+	if command := <-resume; command != "" && a.RunInProgress(reassignCommands...) == "" {
 		f.Recovery = command
 	}
 	return procedure.Observe(f)

@@ -32,7 +32,7 @@ type Config struct {
 	Warnings []string
 }
 
-// Load reads a properties file, or the directory that ops env --client writes. servers replaces bootstrap.servers unless it is
+// Load reads a properties file, or the directory that ops user credentials writes. servers replaces bootstrap.servers unless it is
 // empty. With an empty path, the connections are in plaintext.
 func Load(path, servers string) (Config, error) {
 	if info, err := os.Stat(path); err != nil || !info.IsDir() {

@@ -178,7 +178,7 @@ func (s *Stack) LastFile(ctx context.Context) (file []byte, applied bool, err er
 		maps.Copy(r.Config, config)
 	} else if len(last.Hidden) > 0 {
 		return nil, false, hint.Wrap(fmt.Errorf("the history of stack %s omits the secrets %s", s.Name, strings.Join(last.Hidden, ", ")),
-			"run eval \"$(`ops env --stack %s`)\", then pulumi config refresh --stack %[1]s, and check the result with `ops preview`", s.Name)
+			"run eval \"$(`ops stack env --stack %s`)\", then pulumi config refresh --stack %[1]s, and check the result with `ops preview`", s.Name)
 	}
 	file, err = s.FileOf(ctx, r)
 	return file, s.HasRecord() || last.Succeeded(), err

@@ -71,7 +71,7 @@ func (s *Stack) SharedBackend() string {
 // noteBackend prints a note if the state is still in the project although another backend is configured.
 func (s *Stack) noteBackend() {
 	if shared := s.Project.sharedURL(s.Name); shared != "" && s.Project.BackendURL(s.Name) != shared {
-		s.notify(fmt.Sprintf("the state of stack %s is still in %s instead of %s; to move it, run `ops state move %[3]s --stack %[1]s`",
+		s.notify(fmt.Sprintf("the state of stack %s is still in %s instead of %s; to move it, run `ops stack state move %[3]s --stack %[1]s`",
 			s.Name, filepath.Join(workDir, "state"), shared))
 	}
 }

@@ -190,7 +190,7 @@ func TestEnvironment_AppliesUnlessProjectOverrides(t *testing.T) {
 		t.Error("a passphrase that opens nothing was kept")
 	}
 
-	t.Setenv("PULUMI_BACKEND_URL", "file:///elsewhere/.weir/state") // as printed by ops env for another project
+	t.Setenv("PULUMI_BACKEND_URL", "file:///elsewhere/.weir/state") // as printed by ops stack env for another project
 	if other, err := drive.Find(newProject(t).Root); err != nil || !strings.HasPrefix(other.BackendURL("demo"), "file://"+other.Root[:1]) || strings.Contains(other.BackendURL("demo"), "elsewhere") {
 		t.Errorf("another project's state counts here: %s, %v", other.BackendURL("demo"), err)
 	}
@@ -217,7 +217,7 @@ func TestUnlock_RemovesLockFromAnotherHost(t *testing.T) {
 		t.Errorf("nobody has the stack: got %v, %v", held, err)
 	}
 	write(t, filepath.Join(p.Root, ".weir/state/.pulumi/locks/organization/weir/demo/it.json"), `{"pid":7,"username":"ci","hostname":"runner-7","timestamp":"2026-01-02T03:04:05Z"}`)
-	if _, err := s.Up(t.Context(), nil); err == nil || !strings.Contains(err.Error(), "process 7 of user ci on runner-7") || !strings.Contains(err.Error(), "ops state unlock --stack demo") {
+	if _, err := s.Up(t.Context(), nil); err == nil || !strings.Contains(err.Error(), "process 7 of user ci on runner-7") || !strings.Contains(err.Error(), "ops stack state unlock --stack demo") {
 		t.Errorf("got %v, want who has the stack, and what ends a dead lock", err)
 	}
 	if held, err := s.Store.Holder(t.Context()); held == nil || held.HolderAlive || err != nil {

@@ -21,7 +21,7 @@ type CustomProgramError struct {
 }
 
 func (e *CustomProgramError) Error() string {
-	return fmt.Sprintf("no changes were made: stack %s contains items from another Pulumi program that ops would remove (%s); run eval \"$(`ops env --stack %[1]s`)\" and manage this stack with pulumi preview, up and destroy", e.Stack, phrase.JoinTruncated(e.Declared, maxListedOthers))
+	return fmt.Sprintf("no changes were made: stack %s contains items from another Pulumi program that ops would remove (%s); run eval \"$(`ops stack env --stack %[1]s`)\" and manage this stack with pulumi preview, up and destroy", e.Stack, phrase.JoinTruncated(e.Declared, maxListedOthers))
 }
 
 // maxListedOthers limits how many resources and outputs the error message lists.

@@ -77,7 +77,7 @@ func (e Environment) Passphrase() (string, error) {
 	return strings.TrimSpace(string(text)), nil
 }
 
-// environment reads the Pulumi environment variables, ignoring values that `ops env` printed for another
+// environment reads the Pulumi environment variables, ignoring values that `ops stack env` printed for another
 // project.
 func environment() (e Environment) {
 	ours := func(path string) bool { return filepath.Base(filepath.Dir(path)) == workDir }
@@ -135,7 +135,7 @@ func (p Project) Declared(stack string) (others string, declared bool) {
 // WriteFile returns a hint with the command that creates the stack's missing file.
 func (p Project) WriteFile(stack string) string {
 	if known, _ := p.Resources(stack); known > 0 { // the suggested command reports an unreadable state
-		return "restore the stack file from the existing state with `ops recover --stack " + stack + "`"
+		return "restore the stack file from the existing state with `ops stack recover --stack " + stack + "`"
 	}
 	return "create the stack file with `ops init " + stack + "`"
 }
@@ -288,7 +288,7 @@ func (p Project) Selected(home string) string {
 }
 
 // projectText is the Pulumi.yaml of a new project. Its program is installed with ops; the pulumi CLI finds both
-// the program and the provider on the PATH that ops env prints.
+// the program and the provider on the PATH that ops stack env prints.
 const projectText = `# Each Pulumi.STACK.yaml in this directory declares a cluster. Keep all of them under version control.
 name: %s
 description: Self-hosted Kafka clusters, managed over SSH

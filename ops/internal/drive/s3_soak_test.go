@@ -97,7 +97,7 @@ func TestSharedStateInS3_Soak(t *testing.T) {
 	if _, err := s.Plan(t.Context(), nil); err != nil {
 		t.Errorf("a plan beside a colleague's run: %v", err)
 	}
-	if _, err := s.Up(t.Context(), nil); err == nil || !strings.Contains(err.Error(), "process 7 of user anna on runner-7") || !strings.Contains(err.Error(), "ops state unlock") {
+	if _, err := s.Up(t.Context(), nil); err == nil || !strings.Contains(err.Error(), "process 7 of user anna on runner-7") || !strings.Contains(err.Error(), "ops stack state unlock") {
 		t.Errorf("got %v, want who has the stack", err)
 	}
 	if held, err := s.Store.Holder(t.Context()); err != nil || held == nil || held.HolderAlive {

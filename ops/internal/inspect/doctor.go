@@ -139,7 +139,7 @@ func (a commands) diagnoseCluster(ctx context.Context, r *doctor.Report, s *conn
 func (a commands) loadCluster(ctx context.Context, r *doctor.Report) (c inventory.Cluster, explain func(context.Context, string) string, err error) {
 	if a.Inventory != "" {
 		c, err = app.ReadInventory(a.Inventory)
-		r.Check("stack", "inventory", err, a.Inventory, "generate an inventory by running `ops inventory` on a host that has the stack")
+		r.Check("stack", "inventory", err, a.Inventory, "generate an inventory by running `ops stack inventory` on a host that has the stack")
 		return c, nil, err
 	}
 	p, err := a.Project()

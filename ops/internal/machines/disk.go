@@ -12,6 +12,7 @@ import (
 	"weir/ops/internal/app"
 	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/topics"
 	"weir/provision/hint"
 	"weir/provision/inventory"
 	"weir/provision/journal"
@@ -23,8 +24,8 @@ import (
 )
 
 func (a commands) diskCommand() *cobra.Command {
-	c := &cobra.Command{Use: "disk", Short: "Repair a machine's data disks"}
-	return app.Subcommands(c, a.freeCommand(), a.acceptMountCommand())
+	c := &cobra.Command{Use: "disk", Short: "Free a full disk, balance or empty a broker's log directories, or accept a new mount"}
+	return app.Subcommands(c, a.freeCommand(), topics.BalanceDisksCommand(a.App), a.acceptMountCommand())
 }
 
 func (a commands) acceptMountCommand() *cobra.Command {

@@ -28,7 +28,7 @@ func worksAsClient(words []string) bool {
 
 func addClientFlags(root *cobra.Command, a *app.App) {
 	f := root.PersistentFlags()
-	f.StringVar(&a.Client.Config, "client-config", "", "connect with a client's properties `file`, or the directory from ops env --client, instead of a stack; "+
+	f.StringVar(&a.Client.Config, "client-config", "", "connect with a client's properties `file`, or the directory from ops user credentials, instead of a stack; "+
 		"for the topic, group, console and transaction commands; defaults to $"+clientVariable)
 	f.StringVar(&a.Client.Bootstrap, "bootstrap-server", "", "connect to these `host:port` addresses instead of a stack; replaces bootstrap.servers of --client-config")
 	app.Selects(f, "client-config", "bootstrap-server")
@@ -66,7 +66,7 @@ var suggestion = regexp.MustCompile("`ops[ ]([^`\n]+)`(?:" + regexp.QuoteMeta(st
 func markStackCommands(text string) string {
 	return suggestion.ReplaceAllStringFunc(text, func(command string) string {
 		words := strings.Split(suggestion.FindStringSubmatch(command)[1], " ")
-		if worksAsClient(words) || !slices.Contains(clusterCommands, words[0]) && !slices.Contains(stackCommands, words[0]) {
+		if worksAsClient(words) || !slices.Contains(clusterCommands, subject(words)) && !slices.Contains(stackCommands, subject(words)) {
 			return command
 		}
 		return strings.TrimSuffix(command, stackMark) + stackMark

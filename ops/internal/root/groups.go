@@ -23,63 +23,63 @@ import (
 // List commands by group in the order in which users need them, rather than alphabetically.
 func init() { cobra.EnableCommandSorting = false }
 
-// aboutOps is the group of commands about ops itself, including the ones that cobra adds.
-const aboutOps = "Other commands"
+// otherCommands is the group whose commands the help lists by name only. It includes the ones that cobra adds.
+const otherCommands = "Other commands"
 
-// subject is a group of commands in the help.
-type subject struct {
+// task is a group of commands in the help.
+type task struct {
 	title    string
-	commands []*cobra.Command
+	commands []string
+}
+
+// tasks places every top-level command. To keep the help short, put a rare command under its noun instead of here.
+func tasks() []task {
+	return []task{
+		{"In an incident, run status, then doctor, and verify after the fix", strings.Fields("status doctor verify logs repair quorum")},
+		{"Create and change a cluster", strings.Fields("init adopt validate preview up drift runs down secret stack")},
+		{"Operate brokers and machines", strings.Fields("describe config roll maintenance drain balance disk ssh exec")},
+		{"Work with topics and clients", slices.Concat(strings.Fields("topic group console user acl certificate"), componentCommandNames(), []string{"test"})},
+		{otherCommands, strings.Fields("preflight migrate transaction quota support-bundle bench fault version man")},
+		{"Run jobs and the demo", strings.Fields("job open top")},
+	}
+}
+
+// topLevelCommands returns the commands that tasks places.
+func topLevelCommands(a *app.App) []*cobra.Command {
+	all := slices.Concat(stacks.Commands(a), up.Commands(a), quorum.Commands(a), inspect.Commands(a), topics.Commands(a),
+		access.Commands(a), machines.Commands(a), tests.Commands(a), []*cobra.Command{versionCommand(a), manCommand()})
+	for _, c := range components.All() {
+		for _, build := range c.Commands {
+			all = append(all, build(a))
+		}
+	}
+	return all
 }
 
 // addCommands adds all commands to root, in groups.
 func addCommands(root *cobra.Command, a *app.App) {
-	subjects := []subject{
-		{"Stack configuration", stacks.Commands(a)},
-		{"Cluster changes", append(up.Commands(a), quorum.Commands(a)...)},
-		{"Cluster status and diagnostics", inspect.Commands(a)},
+	byName := map[string]*cobra.Command{}
+	for _, c := range topLevelCommands(a) {
+		byName[c.Name()] = c
 	}
-	subjects = append(subjects, withComponents(a, subject{"Topics, consumer groups, records and configs", topics.Commands(a)})...)
-	for _, subject := range append(subjects,
-		subject{"Users and ACLs", access.Commands(a)},
-		subject{"Machines and services", machines.Commands(a)},
-		subject{"Test clusters", tests.Commands(a)},
-		subject{aboutOps, []*cobra.Command{versionCommand(a), manCommand()}},
-	) {
-		root.AddGroup(&cobra.Group{ID: subject.title, Title: subject.title + ":"})
-		for _, c := range subject.commands {
-			c.GroupID = subject.title
+	for _, t := range tasks() {
+		root.AddGroup(&cobra.Group{ID: t.title, Title: t.title + ":"})
+		for _, name := range t.commands {
+			byName[name].GroupID = t.title
+			root.AddCommand(byName[name])
 		}
-		root.AddCommand(subject.commands...)
 	}
-	root.SetHelpCommandGroupID(aboutOps)
-	root.SetCompletionCommandGroupID(aboutOps)
+	root.SetHelpCommandGroupID(otherCommands)
+	root.SetCompletionCommandGroupID(otherCommands)
 	root.InitDefaultCompletionCmd()
 	root.ValidArgsFunction = func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 		return nil, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveKeepOrder
 	}
 }
 
-// withComponents returns general with the components' commands, followed by the groups that components have for themselves.
-func withComponents(a *app.App, general subject) []subject {
-	var own []subject
-	for _, c := range components.All() {
-		var commands []*cobra.Command
-		for _, name := range slices.Sorted(maps.Keys(c.Commands)) {
-			commands = append(commands, c.Commands[name](a))
-		}
-		if c.CommandGroup == "" {
-			general.commands = append(general.commands, commands...)
-		} else {
-			own = append(own, subject{c.CommandGroup, commands})
-		}
-	}
-	return append([]subject{general}, own...)
-}
-
 func componentCommandNames() (all []string) {
 	for _, c := range components.All() {
-		all = slices.AppendSeq(all, maps.Keys(c.Commands))
+		all = append(all, slices.Sorted(maps.Keys(c.Commands))...)
 	}
 	return all
 }

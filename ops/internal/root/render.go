@@ -12,13 +12,22 @@ import (
 	"weir/provision/remote"
 )
 
-// Commands that act on a cluster. All accept --stack, and the first list also accepts --inventory.
+// Commands that act on a cluster, by their [subject]. All accept --stack, and the first list also accepts --inventory.
 var (
-	clusterCommands = append(componentCommandNames(), "status", "verify", "topic", "balance", "group", "transaction", "config", "acl", "describe", "console", "roll", "maintenance", "disk", "logs", "ssh", "exec", "job", "bench", "top", "open", "fault", "quorum")
+	clusterCommands = append(componentCommandNames(), "status", "verify", "topic", "balance", "drain", "group", "transaction", "config", "acl", "describe", "console", "roll", "maintenance", "disk", "logs", "ssh", "exec", "job", "bench", "top", "open", "fault", "quorum")
 	stackCommands   = []string{"up", "repair", "validate", "preview", "drift", "refresh", "down", "user", "quota", "migrate", "runs", "env", "secret", "adopt", "export", "recover", "preflight", "doctor", "support-bundle", "inventory", "certificate", "state"}
 )
 
-// selectsCluster reports whether a top-level command accepts --cluster.
+// subject returns the word that determines what a command acts on, given its words after "ops". That is the first word,
+// except under ops stack, whose subcommands differ in that respect.
+func subject(words []string) string {
+	if words[0] == "stack" && len(words) > 1 {
+		return words[1]
+	}
+	return words[0]
+}
+
+// selectsCluster reports whether the commands with a subject accept --cluster.
 func selectsCluster(command string) bool {
 	return slices.Contains(clusterCommands, command) || slices.Contains([]string{"user", "env", "doctor", "support-bundle", "inventory", "certificate"}, command)
 }
@@ -49,7 +58,7 @@ func withTarget(a *app.App, c hint.Command) string {
 	if i := slices.Index(words, "--"); i >= 0 {
 		flags = words[:i]
 	}
-	needed := slices.Contains(clusterCommands, words[0]) || a.Inventory == "" && slices.Contains(stackCommands, words[0])
+	needed := slices.Contains(clusterCommands, subject(words)) || a.Inventory == "" && slices.Contains(stackCommands, subject(words))
 	if a.IsClient() {
 		needed = worksAsClient(words) && !slices.Contains(flags, "--client-config") && !slices.Contains(flags, "--bootstrap-server")
 	}
@@ -57,7 +66,7 @@ func withTarget(a *app.App, c hint.Command) string {
 	if needed && !slices.Contains(flags, "--stack") {
 		option = a.StackOption()
 	}
-	if a.ClusterName != "" && selectsCluster(words[0]) && !slices.Contains(flags, "--cluster") {
+	if a.ClusterName != "" && selectsCluster(subject(words)) && !slices.Contains(flags, "--cluster") {
 		option += " --cluster " + remote.Quote(a.ClusterName)
 	}
 	if option == "" || slices.Contains(flags, "--inventory") {

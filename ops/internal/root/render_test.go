@@ -28,6 +28,11 @@ func TestExpandCommands_TargetsSameCluster(t *testing.T) {
 		{"local", "", "`ops status`", "bin/ops status"},
 		{"local", "my file.json", "`ops status`", "bin/ops status --inventory 'my file.json'"},
 		{"lab", "", "`ops secret set sudoPassword`", "bin/ops secret set --stack lab sudoPassword"},
+		{"lab", "", "`ops stack state unlock`", "bin/ops stack state unlock --stack lab"},
+		{"lab", "", "`ops stack schema`", "bin/ops stack schema"},
+		{"lab", "", "`ops user credentials shop`", "bin/ops user credentials --stack lab shop"},
+		{"lab", "", "`ops topic balance --yes`", "bin/ops topic balance --stack lab --yes"},
+		{"local", "c.json", "`ops drain 3,4`", "bin/ops drain --inventory c.json 3,4"},
 		{"local", "c.json", "run `ops up`", "run bin/ops up"},
 	} {
 		a := &app.App{Console: app.NewConsole(nil, io.Discard, io.Discard)}
@@ -85,8 +90,9 @@ func TestShow_ExpandsCommandsInAllFormats(t *testing.T) {
 
 func TestExpandCommands_ClassifiesEveryCommand(t *testing.T) {
 	a := &app.App{Console: app.NewConsole(nil, io.Discard, io.Discard)}
-	none := []string{"init", "schema", "fetch", "test", "version", "man", "completion", "help"}
-	for _, c := range New(a).Commands() {
+	none := []string{"init", "schema", "fetch", "test", "version", "man", "completion", "help", "flags", "exit-codes", "stack"}
+	root := New(a)
+	for _, c := range slices.Concat(root.Commands(), find(root, "stack").Commands()) {
 		if !slices.Contains(slices.Concat(clusterCommands, stackCommands, none), c.Name()) {
 			t.Errorf("%s is in neither list of render.go", strings.TrimSpace(c.CommandPath()))
 		}
@@ -101,6 +107,7 @@ func TestExpandCommands_ClientConfig(t *testing.T) {
 		"run `ops group describe g`":         "run ops group describe --client-config 'my app.properties' --bootstrap-server a:9092 g",
 		"see `ops status`":                   "see `ops status` (requires the stack)",
 		"run `ops topic elect t`, then wait": "run `ops topic elect t` (requires the stack), then wait",
+		"run `ops stack state unlock`":       "run `ops stack state unlock` (requires the stack)",
 		"run `ops version`":                  "run ops version",
 	} {
 		if got := a.ExpandCommands(text); got != want || a.ExpandCommands(got) != got {

@@ -58,13 +58,7 @@ Each cluster is a stack, declared in the stack file Pulumi.<stack>.yaml.
 In an incident, run ops status first for a quick view, then ops doctor to find the cause. Afterwards,
 run ops verify to prove that the cluster is healthy.
 
-Exit codes:
-
-  0   the command succeeded, or the cluster is healthy
-  1   the command failed
-  2   the command line or the stack file is invalid; no changes were made
-  10  the cluster is unhealthy, is not fully running, or has drifted
-  11  ops validate --require-harmless found a change that needs review`,
+` + exitCodes,
 		SilenceErrors: true, SilenceUsage: true,
 		PersistentPreRunE: func(c *cobra.Command, _ []string) error {
 			factor, err := timeout.Parse(a.TimeoutFactor)
@@ -85,7 +79,7 @@ Exit codes:
 	root.PersistentFlags().StringVar(&a.ClusterName, "cluster", "",
 		"`name` of the cluster, if the stack's Pulumi program has several weir:index:Cluster resources")
 	root.PersistentFlags().StringVar(&a.Inventory, "inventory", "",
-		"use an inventory `file` exported by ops inventory instead of a stack; supported by commands that only need the machines and Kafka")
+		"use an inventory `file` exported by ops stack inventory instead of a stack; supported by commands that only need the machines and Kafka")
 	app.Selects(root.PersistentFlags(), "inventory", "cluster")
 	addClientFlags(root, a)
 	root.PersistentFlags().StringVar(&a.Via, "via", "", "tunnel broker and ZooKeeper connections over SSH through this machine")
@@ -100,10 +94,12 @@ Exit codes:
 	root.PersistentFlags().StringVar(&a.TimeoutFactor, "slow", os.Getenv(timeout.Variable),
 		"multiply the timeouts for machines and brokers by this `factor`; defaults to $"+timeout.Variable+" or 1")
 	addCommands(root, a)
+	addHelp(root)
 	acceptFormerFlags(root)
 	relaxFlagParsing(root)
+	acceptFormerCommands(root)
 	a.Console.ExpandCommands = func(text string) string { return renderCommands(a, broker.Humanize(text)) }
-	for _, c := range root.Commands() {
+	for _, c := range slices.Concat(root.Commands(), find(root, "stack").Commands()) {
 		hintStack(c)
 	}
 	return root
@@ -117,9 +113,9 @@ func checkClusterFlag(a *app.App, c *cobra.Command) error {
 	if a.Inventory != "" {
 		return errors.New("--cluster cannot be used with --inventory, because an inventory describes one cluster")
 	}
-	if words := strings.Fields(c.CommandPath()); len(words) > 1 && !selectsCluster(words[1]) {
-		err := fmt.Errorf("the %s command does not support --cluster", words[1])
-		if slices.Contains(stackCommands, words[1]) {
+	if words := strings.Fields(c.CommandPath())[1:]; len(words) > 0 && !selectsCluster(subject(words)) {
+		err := fmt.Errorf("the %s command does not support --cluster", subject(words))
+		if slices.Contains(stackCommands, subject(words)) {
 			return hint.Wrap(err, "it applies to a whole stack; to change one cluster of a Pulumi program, edit the program and run pulumi up")
 		}
 		return err
@@ -161,7 +157,7 @@ func resolveStack(a *app.App, c *cobra.Command) error {
 	}
 	noPrompt := c.Flags().Changed("yes") || c.Flags().Changed("yes-delete-data") || c.Flags().Changed("yes-finalize")
 	switch c.CommandPath() {
-	case "ops init", "ops adopt", "ops recover":
+	case "ops init", "ops adopt", "ops stack recover", "ops recover":
 		a.Stack = app.LocalStack
 	case "ops up", "ops down", "ops secret set": // other commands report that the local stack does not exist
 		switch {

@@ -44,7 +44,7 @@ func (r *run) clearApps() {
 // subjects maps commands to their packages. Building all commands would take longer than running most.
 var subjects = map[string]func(*app.App) []*cobra.Command{
 	"up": up.Commands, "preview": up.Commands, "repair": up.Commands, "certificate": stacks.Commands, "quorum": quorum.Commands,
-	"topic": topics.Commands, "config": topics.Commands, "balance": topics.Commands, "roll": machines.Commands, "disk": machines.Commands,
+	"topic": topics.Commands, "config": topics.Commands, "balance": topics.Commands, "drain": topics.Commands, "roll": machines.Commands, "disk": machines.Commands,
 	"maintenance": machines.Commands,
 }
 

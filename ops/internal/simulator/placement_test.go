@@ -19,7 +19,7 @@ func (s diskScenario) mustOps(line string) {
 func newDrained(t *testing.T) diskScenario {
 	s := newDiskScenario(t, "four:1")
 	s.mustOps("maintenance enable m4 --yes")
-	s.mustOps("topic reassign --remove-broker 4 --yes")
+	s.mustOps("drain m4 --yes")
 	s.wantConfig("4", broker.Cordoned, broker.AllLogDirs)
 	return s
 }

@@ -10,9 +10,9 @@ import (
 // balance is `ops balance --yes`.
 func balance(ctx context.Context, r *run) error { return r.ops(ctx, "balance", "--yes") }
 
-// drain is `ops topic reassign --yes --remove-broker` for the last broker.
+// drain is `ops drain --yes` for the last broker.
 func drain(ctx context.Context, r *run) error {
-	return r.ops(ctx, "topic", "reassign", "--yes", "--remove-broker", fmt.Sprint(slices.Max(r.applied.brokers)))
+	return r.ops(ctx, "drain", "--yes", fmt.Sprint(slices.Max(r.applied.brokers)))
 }
 
 // checkRepaired is like checkHealth, but also requires that no throttle or cordon is left.

@@ -42,7 +42,7 @@ func TestReturnedMachine_StaysUntilDrained(t *testing.T) {
 	s.world.CreateAssigned("late", []int32{4, 1, 2})
 	s.must("wait up")
 	s.wantRefusal("broker 4 has replicas of late-0")
-	if message := s.ops("topic reassign --remove-broker 4 --yes", interruption{}); message != "" {
+	if message := s.ops("drain 4 --yes", interruption{}); message != "" {
 		s.fatalf("got %q", message)
 	}
 	if s.wantUpToRepair(); len(s.state().Lost()) > 0 {

@@ -48,7 +48,7 @@ func (a commands) rotateCA(ctx context.Context, to certificate.Phase, yes bool) 
 		return err
 	}
 	if to != certificate.Dropped && slices.ContainsFunc(cluster.Users, func(u inventory.User) bool { return u.Method() == access.MTLS }) {
-		a.Console.Note("the last step of the rotation invalidates the client certificates of the old CA; list them with `ops user certificates`, and replace each with `ops env --client USER`")
+		a.Console.Note("the last step of the rotation invalidates the client certificates of the old CA; list them with `ops user certificates`, and replace each with `ops user credentials USER`")
 	}
 	if to == certificate.Dropped {
 		a.Console.Note("the CA rotation is complete; to remove the old CA from the clients too, give them the output of `ops certificate" + a.StackOption() + " > ca.pem`")
@@ -66,7 +66,7 @@ func (a commands) warnOfOldCertificates(ctx context.Context) {
 		all, err := issued.List(ctx, s, a.Console.Now())
 		for _, c := range all {
 			if c.Status == issued.OldCA && c.Current() {
-				a.Console.Warn(fmt.Sprintf("certificate %s of user %s stops working in this step, and has not been replaced; replace it with `ops env --client %[2]s`", c.Serial, c.User))
+				a.Console.Warn(fmt.Sprintf("certificate %s of user %s stops working in this step, and has not been replaced; replace it with `ops user credentials %[2]s`", c.Serial, c.User))
 			}
 		}
 		return err

@@ -6,6 +6,7 @@ import (
 
 	"weir/ops/internal/app"
 	"weir/ops/internal/drive"
+	"weir/ops/internal/up"
 )
 
 // commands is the receiver for this package's commands.
@@ -23,8 +24,10 @@ func (a commands) projectStack() (*drive.Stack, error) {
 // Commands returns the commands that manage a stack's files.
 func Commands(a *app.App) []*cobra.Command {
 	c := commands{a}
+	stack := &cobra.Command{Use: "stack", Short: "Recover a lost stack file, export topics to it, move or unlock the state, fetch offline software"}
 	return []*cobra.Command{
-		c.initCommand(), c.validateCommand(), c.schemaCommand(), c.adoptCommand(), c.exportCommand(), c.recoverCommand(), c.secretCommand(), c.fetchCommand(),
-		c.inventoryCommand(), c.certificateCommand(), c.envCommand(), c.stateCommand(),
+		c.initCommand(), c.validateCommand(), c.adoptCommand(), c.secretCommand(), c.certificateCommand(),
+		app.Subcommands(stack, c.recoverCommand(), c.exportCommand(), c.stateCommand(), up.RefreshCommand(a), c.fetchCommand(),
+			c.inventoryCommand(), c.envCommand(), c.schemaCommand()),
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"weir/ops/internal/app"
 	"weir/ops/internal/drive"
@@ -15,28 +16,14 @@ func (a commands) envCommand() *cobra.Command {
 	var f clientFlags
 	c := &cobra.Command{
 		Use:   "env",
-		Short: "Print environment variables for the Pulumi CLI, or export client configuration",
-		Long: `Print the environment variables that make the Pulumi CLI operate on the same stacks as ops.
-
-With --client USER, write the files that a client needs to authenticate to a secured cluster as that
-user: settings and examples for Java, Go and librdkafka, and the CA certificate. The directory is
-readable only by you. The credentials depend on the user's authentication method:
-
-  scram  The settings include the password.
-  mtls   Every run issues a new certificate, and writes it with its key as PEM and PKCS #12. With
-         --csr, the key is the user's own. The certificate always has the user's subject and is
-         valid only for clients, whatever the request asks for.
-  oauth  The settings request tokens with the client credentials grant. They include the secret in
-         WEIR_OAUTH_CLIENT_SECRET, or a placeholder.`,
-		Example: `  eval "$(ops env)"
-  pulumi preview
-  ops env --client shop
-  ops env --client partner --listener EXTERNAL --csr partner.csr`,
+		Short: "Print environment variables for the Pulumi CLI",
+		Long:  "Print the environment variables that make the Pulumi CLI operate on the same stacks as ops.",
+		Example: `  eval "$(ops stack env)"
+  pulumi preview`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			f.changed = c.Flags().Changed
-			if f.days < 1 || f.days > maxDays {
-				return exit.Usage(fmt.Errorf("invalid --days %d: must be between 1 and %d", f.days, maxDays))
+			if err := f.checkDays(); err != nil {
+				return err
 			}
 			if f.user != "" {
 				return a.writeClient(c.Context(), f)
@@ -63,12 +50,10 @@ readable only by you. The credentials depend on the user's authentication method
 			return nil
 		},
 	}
+	// These flags are the former way to run ops user credentials.
 	c.Flags().StringVar(&f.user, "client", "", "write client configuration files for this `user`")
 	app.Selects(c.Flags(), "client")
-	c.Flags().StringVar(&f.dir, "dir", "", "output `directory` for --client (default client-USER)")
-	c.Flags().StringVar(&f.listener, "listener", "", "connect through the external listener with this `name` instead of the built-in one")
-	c.Flags().StringVar(&f.csr, "csr", "", "for mTLS, sign the certificate signing request in this `file` instead of generating a key; - is standard input")
-	c.Flags().IntVar(&f.days, "days", defaultDays, "for mTLS, the validity period of the certificate in `days`")
-	c.Flags().StringVar(&f.clientID, "client-id", "", "for OAuth, the client `id` at the identity provider (default the user's subject)")
+	f.add(c)
+	c.Flags().VisitAll(func(flag *pflag.Flag) { flag.Hidden = true })
 	return c
 }

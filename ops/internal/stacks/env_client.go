@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spf13/cobra"
+
 	"weir/infra/stack"
 	"weir/ops/internal/app"
 	"weir/ops/internal/connection"
@@ -22,12 +24,59 @@ import (
 	"weir/provision/kafka/access"
 )
 
-// clientFlags holds the flags of ops env --client.
+// CredentialsCommand returns the command ops user credentials.
+func CredentialsCommand(a *app.App) *cobra.Command {
+	var f clientFlags
+	c := &cobra.Command{
+		Use:   "credentials NAME",
+		Short: "Write a user's credentials and client configuration to a directory",
+		Long: `Write the files that a client needs to authenticate to a secured cluster as the user: settings and
+examples for Java, Go and librdkafka, and the CA certificate. The directory is readable only by you.
+The credentials depend on the user's authentication method:
+
+  scram  The settings include the password.
+  mtls   Every run issues a new certificate, and writes it with its key as PEM and PKCS #12. With
+         --csr, the key is the user's own. The certificate always has the user's subject and is
+         valid only for clients, whatever the request asks for.
+  oauth  The settings request tokens with the client credentials grant. They include the secret in
+         WEIR_OAUTH_CLIENT_SECRET, or a placeholder.`,
+		Example: `  ops user credentials shop
+  ops user credentials partner --listener EXTERNAL --csr partner.csr`,
+		Args: app.ExactlyOne,
+		RunE: func(c *cobra.Command, args []string) error {
+			if err := f.checkDays(); err != nil {
+				return err
+			}
+			f.user = args[0]
+			return commands{a}.writeClient(c.Context(), f)
+		},
+	}
+	f.add(c)
+	return c
+}
+
+// clientFlags holds the flags of ops user credentials.
 type clientFlags struct {
 	user, dir, listener, csr, clientID string
 	days                               int
 	// changed reports whether a flag was given.
 	changed func(name string) bool
+}
+
+func (f *clientFlags) add(c *cobra.Command) {
+	c.Flags().StringVar(&f.dir, "dir", "", "output `directory` (default client-NAME)")
+	c.Flags().StringVar(&f.listener, "listener", "", "connect through the external listener with this `name` instead of the built-in one")
+	c.Flags().StringVar(&f.csr, "csr", "", "for mTLS, sign the certificate signing request in this `file` instead of generating a key; - is standard input")
+	c.Flags().IntVar(&f.days, "days", defaultDays, "for mTLS, the validity period of the certificate in `days`")
+	c.Flags().StringVar(&f.clientID, "client-id", "", "for OAuth, the client `id` at the identity provider (default the user's subject)")
+	f.changed = c.Flags().Changed
+}
+
+func (f clientFlags) checkDays() error {
+	if f.days < 1 || f.days > maxDays {
+		return exit.Usage(fmt.Errorf("invalid --days %d: must be between 1 and %d", f.days, maxDays))
+	}
+	return nil
 }
 
 // checkFor returns an error if a flag does not apply to the user's authentication method.

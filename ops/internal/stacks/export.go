@@ -36,8 +36,8 @@ and an existing file is never overwritten.
 
 The next ops up starts to manage them. The command lists any ACLs that cannot be declared, and
 anything that ops up will add.`,
-		Example: `  ops export teams/shop.yaml --prefix shop
-  ops export teams/others.yaml`,
+		Example: `  ops stack export teams/shop.yaml --prefix shop
+  ops stack export teams/others.yaml`,
 		Args: app.ExactlyOne,
 		RunE: func(c *cobra.Command, args []string) error { return a.export(c.Context(), args[0], prefixes) },
 	}

@@ -33,7 +33,7 @@ This covers ` + softwareTitles() + ` and the job binaries.
 
 The directory does not include ops itself or OS packages such as Java. The command lists those
 packages; machines that are missing one need access to a package repository.`,
-		Example: `  ops fetch --stack prod --to /media/usb/weir
+		Example: `  ops stack fetch --stack prod --to /media/usb/weir
   WEIR_FETCHED=/media/usb/weir ops up --stack prod`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {

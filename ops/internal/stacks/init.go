@@ -68,7 +68,7 @@ up to five brokers run in combined mode, and larger ones get three dedicated con
 			}
 			if known, err := p.Resources(a.Stack); !f.force && (known > 0 || err != nil) {
 				return exit.Usage(hint.Wrap(fmt.Errorf("stack %s already exists, but its stack file is missing", a.Stack),
-					"restore the file with `ops recover --stack %s`, or pass --force to create a new one", a.Stack))
+					"restore the file with `ops stack recover --stack %s`, or pass --force to create a new one", a.Stack))
 			}
 			f.noDemo = c.Flags().Changed("demo") && !f.demo
 			f.noZooKeeper = c.Flags().Changed("zookeeper") && !f.zookeeper

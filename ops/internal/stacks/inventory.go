@@ -26,7 +26,7 @@ job, topic, group, config, console, describe, bench, top, open, support-bundle a
 The inventory contains no secrets unless you pass --secrets; private keys are referenced by path. It
 includes the cluster id, which prevents commands from acting on a different cluster at the same
 addresses.`,
-		Example: `  ops inventory > cluster.json
+		Example: `  ops stack inventory > cluster.json
   ops status --inventory cluster.json`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {

@@ -51,7 +51,7 @@ that is permanently lost, pass --lost with the address that the other machines u
 
 An existing stack file or state is never overwritten. SSH passwords and keys cannot be recovered
 from the machines; set them with ops secret set before or after the recovery.`,
-		Example: `  ops recover prod --machine 192.168.1.1 --machine 192.168.1.2 --machine 192.168.1.3 --user admin`,
+		Example: `  ops stack recover prod --machine 192.168.1.1 --machine 192.168.1.2 --machine 192.168.1.3 --user admin`,
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if len(args) == 1 {

@@ -91,7 +91,7 @@ func (a commands) moveStateCommand() *cobra.Command {
 Teammates need Pulumi.yaml, the stack file and .weir/passphrase. The local copy of the state is
 renamed, not deleted. Other stacks with a state in .weir stay there until you move them, but stacks
 that already use a shared backend move together.`,
-		Example: `  ops state move s3://our-states --stack prod`,
+		Example: `  ops stack state move s3://our-states --stack prod`,
 		Args:    app.ExactlyOne,
 		RunE: func(c *cobra.Command, args []string) error {
 			s, err := a.projectStack()

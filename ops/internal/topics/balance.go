@@ -15,7 +15,9 @@ import (
 	"weir/provision/runlog"
 )
 
-func (a commands) balanceDisksCommand() *cobra.Command {
+// BalanceDisksCommand returns the command ops disk balance.
+func BalanceDisksCommand(shared *app.App) *cobra.Command {
+	a := commands{shared}
 	var f moveFlags
 	var empty []string
 	c := &cobra.Command{
@@ -25,15 +27,15 @@ func (a commands) balanceDisksCommand() *cobra.Command {
 plan, prompt for confirmation, and move the replicas in throttled batches. Clients are not affected,
 because each replica is served from its current directory until the copy is complete.
 
-Replicas stay on the same broker. To move them between brokers, use ops topic reassign.
+Replicas stay on the same broker. To move them between brokers, use ops balance.
 
 --empty drains a log directory, so that you can remove it from kafka.dataDirs.
 
 If the command is interrupted, replicas that are still being copied stay in their current directory.
 To resume, run the same command again.`,
-		Example: `  ops topic balance --dry-run
-  ops topic balance --throttle 100
-  ops topic balance --empty /disk2/kafka`,
+		Example: `  ops disk balance --dry-run
+  ops disk balance --throttle 100
+  ops disk balance --empty /disk2/kafka`,
 		Args: cobra.NoArgs,
 	}
 	k := app.ConsentFlags(c)

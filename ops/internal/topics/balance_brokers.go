@@ -52,7 +52,7 @@ The plan that you confirm is the one that runs. To approve it in advance, save t
 dry run, and pass it to --plan. Nothing is moved if the assignment has changed since.
 
 When brokers are added, ops up offers to rebalance; kafka.balance in the stack file controls this.
-To balance the log directories within each broker, use ops topic balance.
+To balance the log directories within each broker, use ops disk balance.
 
 If the command is interrupted, completed moves are kept. To resume, run the same command again.`,
 		Example: `  ops balance --dry-run

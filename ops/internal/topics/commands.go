@@ -27,7 +27,7 @@ type commands struct{ *app.App }
 // Commands returns the commands that manage topics, consumer groups, records and configs.
 func Commands(a *app.App) []*cobra.Command {
 	c := commands{a}
-	return []*cobra.Command{c.topicCommand(), c.balanceCommand(), c.groupCommand(), c.transactionCommand(), c.configCommand(), c.consoleCommand()}
+	return []*cobra.Command{c.topicCommand(), c.balanceCommand(), c.drainCommand(), c.groupCommand(), c.transactionCommand(), c.configCommand(), c.consoleCommand()}
 }
 
 // topicTimeout bounds the wait for the replicas of a changed topic. Empty replicas are ready in about a second.

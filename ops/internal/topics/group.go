@@ -20,7 +20,7 @@ import (
 )
 
 func (a commands) groupCommand() *cobra.Command {
-	c := &cobra.Command{Use: "group", Short: "Manage consumer groups and show their lag"}
+	c := &cobra.Command{Use: "group", Short: "List and delete consumer groups, show their lag, and reset their offsets"}
 	return app.Subcommands(c, a.listGroupsCommand(), a.describeGroupCommand(), a.lagCommand(), a.resetGroupCommand(), a.deleteGroupCommand())
 }
 

@@ -112,7 +112,7 @@ func (a commands) reassignTopicsCommand() *cobra.Command {
 	var leftover bool
 	c := &cobra.Command{
 		Use:   "reassign [TOPIC...]",
-		Short: "Reassign replicas, drain a broker, or change the replication factor",
+		Short: "Reassign replicas, or change the replication factor",
 		Long: `Plan the fewest moves that achieve the requested placement, show the moves and the resulting broker
 load, prompt for confirmation, and move the replicas in throttled batches. Whether it succeeds or
 fails, the command removes the throttles that it set and leaves other throttles in place.
@@ -125,15 +125,13 @@ The replication lag of each batch is reported. If the throttle is too low for th
 warning suggests a higher value. Deleted topics are skipped, moves to a broker that stays down are
 cancelled, and brokers that are cordoned, or drained for maintenance, receive no replicas.
 
-With --remove-broker and no topics, all topics are moved, including internal ones. On Kafka 4.3 and
-later, the broker is cordoned during the drain, or until its maintenance ends. Any partitions that are
-assigned to the broker during the drain are moved too.
+With --remove-broker and no topics, the command is the same as ops drain.
 
 --remove-throttles moves no replicas. If no reassignment is in progress, it removes throttles left
 behind by other tools, such as kafka-reassign-partitions.sh when --verify was not run. It keeps
 cordons and any throttles declared in the stack file.`,
 		Example: `  ops topic reassign clicks --to 0,1,2,3
-  ops topic reassign --remove-broker 3 --throttle 20
+  ops topic reassign clicks --remove-broker 3 --throttle 20
   ops topic reassign clicks --replication-factor 3 --dry-run`,
 		ValidArgsFunction: a.completeTopics,
 		Args:              app.AtLeast(0),

@@ -12,10 +12,10 @@ import (
 )
 
 func (a commands) topicCommand() *cobra.Command {
-	c := &cobra.Command{Use: "topic", Short: "List, describe, create, alter, reassign and delete topics"}
+	c := &cobra.Command{Use: "topic", Short: "List, describe, create, alter and delete topics, reassign replicas, elect leaders, delete records"}
 	return app.Subcommands(c,
 		a.listTopicsCommand(), a.describeTopicCommand(), a.createTopicCommand(), a.alterTopicCommand(),
-		a.deleteTopicCommand(), a.deleteRecordsCommand(), a.reassignTopicsCommand(), a.balanceDisksCommand(), a.electLeadersCommand(),
+		a.deleteTopicCommand(), a.deleteRecordsCommand(), a.reassignTopicsCommand(), a.electLeadersCommand(),
 	)
 }
 

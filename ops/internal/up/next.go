@@ -92,9 +92,9 @@ func clientFiles(c inventory.Cluster, option string, logins map[string]stack.Log
 	}
 	switch {
 	case len(names) == 1:
-		return "`ops env" + option + " --client " + names[0] + "`"
+		return "`ops user credentials" + option + " " + names[0] + "`"
 	case len(names) > 1:
-		return "`ops env" + option + " --client USER` (users: " + strings.Join(names[:min(len(names), 5)], ", ") + ")"
+		return "`ops user credentials" + option + " USER` (users: " + strings.Join(names[:min(len(names), 5)], ", ") + ")"
 	case len(unknown) > 0: // two passwords already exist; otherwise ops up would have created one
 		return "user " + unknown[0] + " has two passwords, but neither is in the stack's state; " + access.RevokeUnusedHint(unknown[0])
 	}

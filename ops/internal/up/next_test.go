@@ -15,8 +15,8 @@ func TestClientFiles_ListsOnlyUsersWithKnownPasswords(t *testing.T) {
 		known []string
 		want  string
 	}{
-		"one known password":  {users, []string{"shop"}, "`ops env --stack prod --client shop`"},
-		"all passwords known": {users, []string{"audit", "shop"}, "`ops env --stack prod --client USER` (users: audit, shop)"},
+		"one known password":  {users, []string{"shop"}, "`ops user credentials --stack prod shop`"},
+		"all passwords known": {users, []string{"audit", "shop"}, "`ops user credentials --stack prod USER` (users: audit, shop)"},
 		"no known password":   {users, nil, "user audit has two passwords, but neither is in the stack's state; revoke the one that no client uses"},
 		"no users":            {users[:1], nil, "add a user first with `ops user add --stack prod NAME"},
 	} {

@@ -11,7 +11,9 @@ import (
 	"weir/ops/internal/up/drift"
 )
 
-func (a commands) refreshCommand() *cobra.Command {
+// RefreshCommand returns the command ops stack refresh.
+func RefreshCommand(shared *app.App) *cobra.Command {
+	a := commands{shared}
 	return &cobra.Command{
 		Use:   "refresh",
 		Short: "Inspect every machine and update the state",

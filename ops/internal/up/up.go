@@ -43,7 +43,7 @@ func (a commands) upCommand() *cobra.Command {
 	var giveUp, acceptKeys []string
 	c := &cobra.Command{
 		Use:   "up",
-		Short: "Create or update the cluster to match the stack file, then verify it",
+		Short: "Create, change, scale or upgrade the cluster to match the stack file, then verify it",
 		Long: `Inspect every machine, apply the changes needed to match the stack file, and verify the cluster. You
 can interrupt the command and run it again at any time.
 
@@ -116,8 +116,7 @@ type commands struct{ *app.App }
 func Commands(a *app.App) []*cobra.Command {
 	c := commands{a}
 	return []*cobra.Command{
-		c.preflightCommand(), c.previewCommand(), c.upCommand(), c.repairCommand(), c.driftCommand(), c.refreshCommand(),
-		c.migrateCommand(), c.downCommand(),
+		c.preflightCommand(), c.previewCommand(), c.upCommand(), c.repairCommand(), c.driftCommand(), c.migrateCommand(), c.downCommand(),
 	}
 }
 

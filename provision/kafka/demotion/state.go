@@ -44,7 +44,7 @@ func States(v cluster.View) (all []State) {
 
 // DescribeRefilled reports s.Refilled in one line, with the command that moves those replicas.
 func (s State) DescribeRefilled() string {
-	return fmt.Sprintf("broker %d was drained, but has received replicas of %s; to move them, run `ops topic reassign --remove-broker %[1]d`", s.Broker, phrase.List(s.Refilled))
+	return fmt.Sprintf("broker %d was drained, but has received replicas of %s; to move them, run `ops drain %[1]d`", s.Broker, phrase.List(s.Refilled))
 }
 
 // whyUnmovable returns "" if one of the other replicas can take over the leadership.

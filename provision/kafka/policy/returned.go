@@ -41,7 +41,7 @@ func (c Change) CheckReturned(ctx context.Context, id int32) error {
 		return nil
 	}
 	return hint.Wrap(fmt.Errorf("broker %d has replicas of %s", id, phrase.JoinTruncated(held, maxListedPartitions)),
-		"drain it with `ops topic reassign --remove-broker %d`, or add the machine back to the stack file", id)
+		"drain it with `ops drain %d`, or add the machine back to the stack file", id)
 }
 
 // UnregisterReturned unregisters such a node after it has been uninstalled. Kafka can assign replicas to a fenced broker.

@@ -137,12 +137,12 @@ func (r Roll) checkDrained(v cluster.View, unreachable []string) error {
 			names = append(names, p.String())
 		}
 		ids := r.brokersToDrain(v)
-		next := fmt.Sprintf("keep the machine in the stack file until you have drained the broker with kafka-reassign-partitions.sh or `ops topic reassign --remove-broker %s`", ids)
+		next := fmt.Sprintf("keep the machine in the stack file until you have drained the broker with kafka-reassign-partitions.sh or `ops drain %s`", ids)
 		if strings.Contains(ids, ",") {
-			next = fmt.Sprintf("keep the machines in the stack file until you have drained all departing brokers with kafka-reassign-partitions.sh or `ops topic reassign --remove-broker %s`", ids)
+			next = fmt.Sprintf("keep the machines in the stack file until you have drained all departing brokers with kafka-reassign-partitions.sh or `ops drain %s`", ids)
 		}
 		if slices.Contains(unreachable, machine) {
-			next = fmt.Sprintf("the machine is unreachable; if it is lost, add a machine with replaces: %s, or reassign its replicas with `ops topic reassign --remove-broker %s`", machine, ids)
+			next = fmt.Sprintf("the machine is unreachable; if it is lost, add a machine with replaces: %s, or reassign its replicas with `ops drain %s`", machine, ids)
 			if i := slices.IndexFunc(held, cluster.Partition.Offline); i >= 0 {
 				next += fmt.Sprintf("; first give %s a leader: start the other brokers, or else run `ops topic elect --unclean %s`, which can lose records", held[i], held[i].Topic)
 			}

@@ -27,7 +27,7 @@ func TestCheckDrained_RejectsBrokerWithReplicas(t *testing.T) {
 		wantErr     []string // substrings of the expected error; empty if the broker may leave
 	}{
 		{"no replicas", leaver, kafkatest.View(kafkatest.Partition(func(p *cluster.Partition) { p.Replicas = []int32{1, 2} })), nil, nil},
-		{"one replica", leaver, kafkatest.View(kafkatest.Partition(nil)), nil, []string{"broker 3 on m3", "t-0\nhint: ", "`ops topic reassign --remove-broker 3`"}},
+		{"one replica", leaver, kafkatest.View(kafkatest.Partition(nil)), nil, []string{"broker 3 on m3", "t-0\nhint: ", "`ops drain 3`"}},
 		{"long list of replicas is truncated", leaver, kafkatest.View(many...), nil, []string{"t-0, t-1,", "t-9 and 4 more"}},
 		{"only a leftover canary topic", leaver, kafkatest.View(kafkatest.Partition(func(p *cluster.Partition) { p.Topic = cluster.ReceiptPrefix + "x" })), nil, nil},
 		{"machine is lost", leaver, kafkatest.View(kafkatest.Partition(nil)), []string{"m3"}, []string{"the machine is unreachable", "replaces: m3"}},
@@ -51,7 +51,7 @@ func TestCheckDrained_HintCoversAllDepartingBrokers(t *testing.T) {
 	r := Roll{Leaving: map[string]DepartingBroker{"m1": {ID: 1, Replaced: true}, "m3": {ID: 3}, "m4": {ID: 4}, "m5": {ID: 3005}}}
 	v := kafkatest.View(kafkatest.Partition(nil))
 	v.Brokers[4] = "d:9092" // it has no replicas
-	if err, want := r.checkDrained(v, nil), "`ops topic reassign --remove-broker 3,4`"; err == nil || !strings.Contains(err.Error(), want) {
+	if err, want := r.checkDrained(v, nil), "`ops drain 3,4`"; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want it to say %q", err, want)
 	}
 }

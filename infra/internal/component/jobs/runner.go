@@ -77,7 +77,7 @@ func DeclareEach(d *declare.Declaration, runner Runner, declareJob func(index in
 	return nil
 }
 
-// Locate returns the local path of a program, from either `make build` or `ops fetch`. name is relative to the
+// Locate returns the local path of a program, from either `make build` or `ops stack fetch`. name is relative to the
 // programs directory, and root is the project directory.
 func Locate(root, name string) string {
 	built := filepath.Join(programs.Dir(root), name)

@@ -7,7 +7,7 @@ func (Component) Changes() config.Changes {
 	const recreateContainer = "the value is fixed while any container exists; to change it, run `ops down`, which deletes the containers and all their data, then `ops up`"
 	return config.Changes{
 		"Config.name":     {How: config.Refused, Note: "renaming a cluster requires downtime; run `ops down` with the old name, then `ops up` with the new one, which reuses the data on machines other than containers"},
-		"Config.machines": {How: config.Steps, Note: "a broker is removed only after it has been drained; to drain it, run `ops topic reassign --remove-broker ID`"},
+		"Config.machines": {How: config.Steps, Note: "a broker is removed only after it has been drained; to drain it, run `ops drain ID`"},
 		"Config.ssh":      {How: config.Live},
 		"Config.containers": {How: config.Refused, Note: "you can add, remove and replace containers under `machines`, but `subnet` and `memory` are fixed while any container " +
 			"exists; to change them, run `ops down`, which deletes the containers and all their data, then `ops up`"},

@@ -13,7 +13,7 @@ import (
 // Write writes certificates as a table, followed by the next steps.
 func Write(w io.Writer, all []Certificate, style table.Style) error {
 	if len(all) == 0 {
-		_, err := fmt.Fprintln(w, "no client certificates found; `ops env --client USER` issues one to a user with authentication: mtls")
+		_, err := fmt.Fprintln(w, "no client certificates found; `ops user credentials USER` issues one to a user with authentication: mtls")
 		return err
 	}
 	t := table.Table{Style: style}
@@ -28,7 +28,7 @@ func Write(w io.Writer, all []Certificate, style table.Style) error {
 	if _, err := t.WriteTo(w); err != nil || !slices.ContainsFunc(all, Certificate.needsRenewal) {
 		return err
 	}
-	_, err := fmt.Fprintln(w, "\nto renew a certificate, run `ops env --client USER`")
+	_, err := fmt.Fprintln(w, "\nto renew a certificate, run `ops user credentials USER`")
 	return err
 }
 

@@ -35,9 +35,8 @@ are healthy and all tasks are running again.`,
 			Groups:  []descriptor.Group{{Services: []string{connect.Component}, Guard: guard}},
 			Outcome: "every worker is healthy and every task is assigned",
 		},
-		Next:         next,
-		Commands:     descriptor.Commands{"connector": connectorCommand, "mirror": mirrorCommand},
-		CommandGroup: "Connectors and mirrors",
+		Next:     next,
+		Commands: descriptor.Commands{"connector": connectorCommand, "mirror": mirrorCommand},
 	}
 }
 

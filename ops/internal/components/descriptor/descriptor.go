@@ -30,10 +30,8 @@ type Component struct {
 	Jobs    *Jobs
 	// Next returns the line that ops up prints about a running component.
 	Next func(context.Context, Deployed) (label, text string)
-	// Commands accept --stack, --cluster and --inventory. The help lists them under CommandGroup or, if that is empty,
-	// with the commands for topics.
-	Commands     Commands
-	CommandGroup string
+	// Commands accept --stack, --cluster and --inventory. The help lists them with the commands for topics.
+	Commands Commands
 	// TopicNotes returns notes about topics that are about to be removed or created.
 	TopicNotes func(ctx context.Context, s *connection.Session, removed, created []string) []string
 	// JobWarnings returns warnings about a plan that changes or removes jobs. The session has the applied cluster.

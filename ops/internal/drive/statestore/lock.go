@@ -115,7 +115,7 @@ func (l *lock) asError(stack string, pid int, command string) *LockedError {
 }
 
 // unlockHint is the advice for a lock whose holder may or may not be alive.
-const unlockHint = "wait for it to finish; if it is no longer running, release the lock with `ops state unlock --stack "
+const unlockHint = "wait for it to finish; if it is no longer running, release the lock with `ops stack state unlock --stack "
 
 // InterruptedError indicates that a run was interrupted while waiting for a lock.
 type InterruptedError struct {

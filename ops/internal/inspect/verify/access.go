@@ -102,7 +102,7 @@ func warnOfClientCertificates(r *recorder, all []issued.Certificate, now time.Ti
 		overdue := certificate.Validity{NotBefore: one.NotBefore, NotAfter: one.NotAfter}.Reached(certificate.OverdueThreshold(), now)
 		switch {
 		case one.Current() && (overdue || !one.Works()):
-			r.warn(fmt.Sprintf("certificate %s of user %s is %s; renew it with `ops env --client %[2]s`", one.Serial, one.User, one.Describe()))
+			r.warn(fmt.Sprintf("certificate %s of user %s is %s; renew it with `ops user credentials %[2]s`", one.Serial, one.User, one.Describe()))
 		case one.Authentication == access.SCRAM:
 			r.warn(fmt.Sprintf("user %s is declared for scram, but its certificate %s is valid until %s (docs/users.md#revoke-a-client-certificate)",
 				one.User, one.Serial, one.NotAfter.UTC().Format(time.DateOnly)))
@@ -123,7 +123,7 @@ func (c *checker) checkPasswords(ctx context.Context, r *recorder) string {
 		r.fail(uncheckedBroker(machine, "the users' passwords", results.Failed[machine]))
 	}
 	for _, x := range results.Refused {
-		r.fail(report.Finding{Machine: x.Machine, Found: "the broker rejects the password of user " + x.User, Expected: "the broker to accept the password provided by `ops env --client`", Next: report.Repair})
+		r.fail(report.Finding{Machine: x.Machine, Found: "the broker rejects the password of user " + x.User, Expected: "the broker to accept the password provided by `ops user credentials`", Next: report.Repair})
 	}
 	if results.Users == 0 {
 		return ""

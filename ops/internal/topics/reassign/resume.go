@@ -125,7 +125,7 @@ func (r Run) clearOthers(ctx context.Context, o observation, record Record, conf
 	for i, id := range down {
 		if confirm == nil || !r.drains(id) {
 			return hint.Wrap(fmt.Errorf("another tool is reassigning %s to broker %d, which is down", stuck[i], id),
-				"start the broker; if it is permanently lost, cancel the move with `ops topic reassign --remove-broker %d`", id)
+				"start the broker; if it is permanently lost, cancel the move with `ops drain %d`", id)
 		}
 	}
 	if len(stuck) == 0 {

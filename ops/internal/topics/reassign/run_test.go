@@ -127,7 +127,7 @@ func TestDeadBroker(t *testing.T) {
 		s, server := toDeadBroker(t, 3, 1)
 		r, _ := newRun(t, s)
 		yes := func(string) (bool, error) { return true, nil }
-		if err := r.Resume(t.Context(), Record{}, yes); err == nil || !strings.Contains(err.Error(), "--remove-broker 2") || cancellations(server) > 0 {
+		if err := r.Resume(t.Context(), Record{}, yes); err == nil || !strings.Contains(err.Error(), "`ops drain 2`") || cancellations(server) > 0 {
 			t.Errorf("without a drain: got %v after %d cancellations", err, cancellations(server))
 		}
 		r.Drain = []int32{2}

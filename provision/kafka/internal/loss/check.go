@@ -189,11 +189,11 @@ func (c Check) checkRemovedDirs(v cluster.View, partly map[int32]rollout.Start, 
 			}
 			others := ""
 			if !slices.ContainsFunc(v.Partitions, func(p cluster.Partition) bool { return len(p.Replicas) >= len(v.Brokers) }) {
-				others = fmt.Sprintf(" or to other brokers (`ops topic reassign --remove-broker %d%s`)", id, c.Option())
+				others = fmt.Sprintf(" or to other brokers (`ops drain %d%s`)", id, c.Option())
 			}
 			errs = append(errs, fmt.Errorf("broker %d on %s still has %s in log directory %.200s, which is being removed; add the directory "+
 				"back to the stack file, run `ops up%[5]s`, move the replicas to the broker's other log directories "+
-				"(`ops topic balance --empty %.200[4]s%[5]s`)%[6]s, then remove it again",
+				"(`ops disk balance --empty %.200[4]s%[5]s`)%[6]s, then remove it again",
 				id, partly[id].Machine, listPartitions(on), dir, c.Option(), others))
 		}
 	}

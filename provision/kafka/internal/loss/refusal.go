@@ -156,7 +156,7 @@ func (c Check) manualMoveHint(machine string) string {
 	case len(d.PreviousDirs) == 0 || d.PreviousDirs[0] == d.Dir:
 		return "copy the broker's data to " + d.Dir + " on " + machine + " while it is stopped"
 	case len(d.PreviousDirs) > 1:
-		return fmt.Sprintf("add %s to kafka.dataDirs after %s, run `ops up%s`, drain the old directories with `ops topic balance --empty %s%[3]s`, then remove them from the list",
+		return fmt.Sprintf("add %s to kafka.dataDirs after %s, run `ops up%s`, drain the old directories with `ops disk balance --empty %s%[3]s`, then remove them from the list",
 			d.Dir, strings.Join(d.PreviousDirs, " and "), c.Option(), strings.Join(d.PreviousDirs, ","))
 	}
 	return fmt.Sprintf("copy the data manually to %s, which must be empty, by running this as root on %s: systemctl stop %s && mkdir -p %s && cp -a %s/. %s/",

@@ -138,7 +138,7 @@ func TestRefuse_IncludesRemedy(t *testing.T) {
 		{"no replica is left", now, loss{Partition: only, onlyReplica: true}, "`ops up --accept-data-loss before,t --stack s`"},
 		{"only replica is still online", now, loss{Partition: only, onlyReplica: true, serves: true}, "`ops topic reassign t --replication-factor 2 --stack s`"},
 		{"only replica can be copied manually", now, loss{Partition: only, onlyReplica: true, serves: true}, "cp -a /was/. /will/"},
-		{"data is on two disks", now, loss{Partition: only, onlyReplica: true, serves: true, start: rollout.Start{Machine: "m2"}}, "add /will to kafka.dataDirs after /was and /too, run `ops up --stack s`, drain the old directories with `ops topic balance --empty /was,/too --stack s`"},
+		{"data is on two disks", now, loss{Partition: only, onlyReplica: true, serves: true, start: rollout.Start{Machine: "m2"}}, "add /will to kafka.dataDirs after /was and /too, run `ops up --stack s`, drain the old directories with `ops disk balance --empty /was,/too --stack s`"},
 	} {
 		r := Check{Admin: kafkatest.Unreachable(t, c.version), Brokers: roll.Brokers, Stack: "s", AcceptDataLoss: []string{"before"}, Disks: map[string]storage.Disk{
 			"m1": {Dir: "/will", PreviousDirs: []string{"/was"}}, "m2": {Dir: "/will", PreviousDirs: []string{"/was", "/too"}},
