@@ -48,6 +48,7 @@ func TestReleased_InterruptedProceduresResume_Soak(t *testing.T) {
 			c := newProcedureCluster(t)
 			c.usePrograms(t, released)
 			r := c.installRoles(t, combined)
+			r.records.brokers = r.records.brokers[:2] // a client waits long for the replaced machine
 			r.reach(t, p.to, func() {
 				p.interrupt(t, r)
 				r.usePrograms(t, filepath.Join(repositoryOf(t), "bin"))

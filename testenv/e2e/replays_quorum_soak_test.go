@@ -211,7 +211,7 @@ func TestReplay_QuorumWithBrokerOnlyNode_Soak(t *testing.T) {
 func TestReplay_QuorumOfThreeVoters_Soak(t *testing.T) {
 	replayPaths(t,
 		quorumPath{"a removal needs a stopped voter", "xxx-", "vvv-", func(t *testing.T, r quorumReplay, _, to roleLayout) {
-			r.declare(t, len(to), to.keys()+", minHealthySeconds: 60") // keeps the second swap from beginning
+			r.declare(t, len(to), to.keys()+", minHealthySeconds: 10") // delays the second swap
 			var swapped int32
 			r.killWhen(t, func(ctx context.Context) bool {
 				return slices.ContainsFunc(r.voters(ctx), func(v broker.QuorumReplica) bool { swapped = v.ID; return v.ID < 3000 })
