@@ -17,7 +17,7 @@ import (
 // The compiler ensures that a guard has every method. A check can then be lost only if one of fleet's defaults
 // hides it, which happens if both are embedded and the default is less deeply nested.
 func TestGuard_IncludesAllComponentChecks(t *testing.T) {
-	defaults := reflect.TypeFor[fleet.NoHandover]().PkgPath()
+	defaults := reflect.TypeFor[fleet.Defaults]().PkgPath()
 	for _, guard := range []fleet.Gates{
 		zookeeper.Ensemble{}, hdfs.FileSystem{}, spark.Workers{}, spark.Restarts{}, rolling.Roll{}, rolling.Partial{}, rolling.Dedicated{},
 		policy.Combined(migration.Migration{}, encryption.Encryption{}), policy.Dedicated(rolling.Dedicated{}, encryption.Encryption{}),

@@ -65,10 +65,7 @@ type Workers struct {
 	Client *rest.Client
 	Change
 
-	fleet.NoPrechecks
-	fleet.DefaultPlanner
-	fleet.NoPreparation
-	fleet.NoHandover
+	fleet.Defaults
 
 	mu sync.Mutex
 	// working holds the connectors that had not failed when the first worker was about to stop. The others do not
@@ -95,7 +92,7 @@ func (*Workers) Conditions() rollout.Conditions {
 func (w *Workers) Without(ctx context.Context, unreachable []string, plans map[string]machine.Plan) (fleet.Guard, map[string]error) {
 	reachable := slices.DeleteFunc(slices.Clone(w.Client.Workers()), func(worker rest.Worker) bool { return slices.Contains(unreachable, worker.Machine) })
 	if len(reachable) == 0 {
-		return w.DefaultPlanner.Without(ctx, unreachable, plans)
+		return w.Defaults.Without(ctx, unreachable, plans)
 	}
 	return &Workers{Client: rest.NewClient(reachable), Change: w.Change}, nil
 }
@@ -109,6 +106,11 @@ func (w *Workers) Order(ctx context.Context, pending []string) ([]rollout.Turn, 
 		}
 		return rollout.Between, ""
 	}), nil
+}
+
+// Actions prepares the workers that start.
+func (w *Workers) Actions() fleet.Actions {
+	return fleet.Actions{BeforeStart: []fleet.Action{{Text: "copy the connectors' files to the workers that start", Do: w.Prepare}}}
 }
 
 // Prepare copies the connectors' records and secrets to workers that are about to start, and lifts their fence. A worker is

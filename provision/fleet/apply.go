@@ -249,6 +249,7 @@ func (f *Fleet) switchOver(ctx context.Context, targets map[string]Target, plans
 	if err := beforeFirst(ctx, g, len(first.Running) > 0); err != nil {
 		return err
 	}
+	first.Healthy = nil // the replacements have not started yet
 	attachWitness(ctx, &first, change.Canary)
 	if err := rollout.Run(ctx, first); err != nil {
 		return f.rollBackTakeover(ctx, targets, plans, err)
@@ -274,7 +275,8 @@ func (f *Fleet) switchOver(ctx context.Context, targets map[string]Target, plans
 	// Check Healthy even if there was nothing to do, because services on machines that have just booted may not
 	// be ready yet.
 	if g != nil {
-		r.Healthy, r.Joined = f.watchCluster(stay, g.Healthy), f.watchCluster(stay, g.Joined)
+		r.Healthy = f.watchCluster(stay, r.Healthy)
+		r.Joined = f.watchCluster(stay, func(ctx context.Context) error { return g.Actions().Joined.Run(ctx, g.Joined) })
 	}
 	if len(startsOf(plansOf(plans, r.Fresh))) == 0 { // no service is joining, and a missing server may be the next one to be changed
 		r.Joined = func(context.Context) error { return nil }
@@ -286,10 +288,10 @@ func (f *Fleet) switchOver(ctx context.Context, targets map[string]Target, plans
 	return f.rollBackTakeover(ctx, targets, plans, rollout.Run(ctx, r))
 }
 
-// beforeFirst calls g.BeforeFirst if the first interruption is next. g may be nil.
+// beforeFirst performs [Actions.BeforeFirst] if the first interruption is next. g may be nil.
 func beforeFirst(ctx context.Context, g Gates, next bool) error {
 	if g == nil || !next {
 		return nil
 	}
-	return g.BeforeFirst(ctx)
+	return perform(ctx, g.Actions().BeforeFirst)
 }

@@ -211,12 +211,7 @@ func fleetOn(t *testing.T, dialer remote.Dialer) *Fleet {
 }
 
 // permissive is a guard that allows everything. Tests embed it and override the methods that they examine.
-type permissive struct {
-	NoPrechecks
-	DefaultPlanner
-	NoPreparation
-	NoHandover
-}
+type permissive struct{ Defaults }
 
 func (permissive) Order(_ context.Context, pending []string) ([]rollout.Turn, error) {
 	return []rollout.Turn{{Machine: pending[0]}}, nil

@@ -103,7 +103,7 @@ func removals(leaving map[string]DepartingMachine, reachable map[string]Target, 
 }
 
 // mayLeave calls g.MayLeave unless g is nil.
-func mayLeave(ctx context.Context, g Prechecks, unreachable map[string]error, plans map[string]machine.Plan) error {
+func mayLeave(ctx context.Context, g Guard, unreachable map[string]error, plans map[string]machine.Plan) error {
 	if g == nil {
 		return nil
 	}

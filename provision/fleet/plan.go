@@ -251,7 +251,7 @@ func (p *Plan) arrange(ctx context.Context, g Guard) error {
 		pending = append(pending, t.Machine)
 	}
 	if len(pending) > 0 {
-		p.Order.Gates = g.Conditions()
+		p.Order.Gates = Describe(g, len(p.Order.AtOnce) > 0)
 		turns, err := orderFor(g, p.Machines)(ctx, pending)
 		if err != nil {
 			return err
@@ -303,7 +303,7 @@ func restartsOf(steps []Step, machines []MachinePlan) (restarts []machine.Plan) 
 }
 
 // planSteps records and returns the steps that the guard splits the change into.
-func (p *Plan) planSteps(ctx context.Context, g Planner) ([]Step, error) {
+func (p *Plan) planSteps(ctx context.Context, g Guard) ([]Step, error) {
 	all, err := g.Steps(ctx)
 	for _, s := range all {
 		if len(all) > 1 || s.Do != nil { // the declared state follows an operation

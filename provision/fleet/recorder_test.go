@@ -52,21 +52,30 @@ func (r *recorder) note(words ...any) error {
 
 func (r *recorder) Conditions() rollout.Conditions { return rollout.Conditions{Leaders: "they lead"} }
 
-func (r *recorder) RestoreLeaders(_ context.Context, stopping []string) error {
-	return r.note("RestoreLeaders", stopping)
+func (r *recorder) Actions() Actions {
+	onCluster := func(name string) []Action {
+		return []Action{OnCluster(name, func(context.Context) error { return r.note(name) })}
+	}
+	onMachine := func(name string) []Action {
+		return []Action{OnMachine(name, func(_ context.Context, m string) error { return r.note(name, m) })}
+	}
+	return Actions{
+		BeforeStart:    []Action{{"Prepare", func(_ context.Context, all []string) error { return r.note("Prepare", all) }}},
+		BeforeFirst:    onCluster("BeforeFirst"),
+		CanStop:        Around{onCluster("Repair"), onMachine("Release")},
+		Rejoined:       Around{onMachine("before CheckRejoined"), onMachine("Admit")},
+		Joined:         Around{onCluster("before Joined"), onCluster("after Joined")},
+		Healthy:        Around{onCluster("before Healthy"), onCluster("after Healthy")},
+		RestoreLeaders: func(_ context.Context, stopping []string) error { return r.note("RestoreLeaders", stopping) },
+	}
 }
 
-func (r *recorder) Prepare(_ context.Context, all []string) error { return r.note("Prepare", all) }
-func (r *recorder) Joined(context.Context) error                  { return r.note("Joined") }
-func (r *recorder) BeforeFirst(context.Context) error             { return r.note("BeforeFirst") }
-func (r *recorder) Repair(context.Context) error                  { return r.note("Repair") }
-func (r *recorder) CanStop(_ context.Context, m string) error     { return r.note("CanStop", m) }
-func (r *recorder) Release(_ context.Context, m string) error     { return r.note("Release", m) }
+func (r *recorder) Joined(context.Context) error              { return r.note("Joined") }
+func (r *recorder) CanStop(_ context.Context, m string) error { return r.note("CanStop", m) }
 func (r *recorder) CheckRejoined(_ context.Context, m string) error {
 	return r.note("CheckRejoined", m)
 }
-func (r *recorder) Admit(_ context.Context, m string) error { return r.note("Admit", m) }
-func (r *recorder) Healthy(context.Context) error           { return r.note("Healthy") }
+func (r *recorder) Healthy(context.Context) error { return r.note("Healthy") }
 
 func (r *recorder) Begin(_ context.Context, m string) bool { return r.note("canary begins", m) == nil }
 func (r *recorder) Mark(rollout.Event)                     {}

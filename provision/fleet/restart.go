@@ -27,6 +27,8 @@ type Restart struct {
 	// Pending are the machines to restart or reboot.
 	Pending []string
 	Guard   Restarter
+	// Diagnose, if not nil, can replace the result of the gate after a machine's restart.
+	Diagnose func(ctx context.Context, machine string, gateErr error) error
 	// Canary, if not nil, is a canary client that uses the cluster during the restart.
 	Canary Canary
 	Pacing Pacing
@@ -92,7 +94,7 @@ func (f *Fleet) restart(ctx context.Context, hosts map[string]remote.Host, r Res
 	all := maps.Clone(hosts)
 	maps.Copy(all, r.Unlocked)
 	roll := rollout.Rollout{
-		Running: slices.Clone(r.Pending), Order: g.Order, Healthy: g.Healthy,
+		Running: slices.Clone(r.Pending), Order: g.Order,
 		Timeout: r.Timeout, Observe: r.Gate, Probe: f.reachability(all),
 		Switch: func(ctx context.Context, name string) error {
 			return f.RunSwitch(ctx, hosts[name], restartPlan(name, r.Unit), r.Step)
@@ -103,6 +105,9 @@ func (f *Fleet) restart(ctx context.Context, hosts map[string]remote.Host, r Res
 		roll.Switched = func(ctx context.Context) error { return f.relock(ctx, hosts) }
 	}
 	attachGates(&roll, g)
+	if r.Diagnose != nil {
+		roll.After = func(ctx context.Context, name string) error { return r.Diagnose(ctx, name, IsBack(ctx, g, name)) }
+	}
 	if err := f.attachPacing(ctx, &roll, r.Pacing); err != nil {
 		return err
 	}

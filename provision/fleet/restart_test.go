@@ -124,3 +124,21 @@ func TestRestart_FailsIfAnyMachineIsLocked(t *testing.T) {
 		t.Errorf("got %v, asked %q", err, calls)
 	}
 }
+
+func TestRestart_DiagnosesAServerThatIsNotBack(t *testing.T) {
+	f, targets := fleetOf(t, startFake(t, "a"))
+	var calls []string
+	cause := errors.New("it has crashed")
+	err := f.Restart(t.Context(), hostsOf(targets), Restart{
+		Unit: "x.service", Pending: []string{"a"}, Guard: backwards{calls: &calls, lost: "a"},
+		Diagnose: func(_ context.Context, name string, gateErr error) error {
+			if name != "a" || gateErr == nil {
+				t.Errorf("got %v for machine %s, want the gate's error for a", gateErr, name)
+			}
+			return backoff.Permanent(cause)
+		},
+	})
+	if !errors.Is(err, cause) {
+		t.Errorf("got %v, want %v", err, cause)
+	}
+}

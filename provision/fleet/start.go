@@ -10,7 +10,7 @@ import (
 	"weir/provision/rollout"
 )
 
-func prepare(ctx context.Context, g Preparer, starts []rollout.Start) error {
+func prepare(ctx context.Context, g Gates, starts []rollout.Start) error {
 	if g == nil || len(starts) == 0 {
 		return nil
 	}
@@ -18,11 +18,11 @@ func prepare(ctx context.Context, g Preparer, starts []rollout.Start) error {
 	for _, s := range starts {
 		names = append(names, s.Machine)
 	}
-	return g.Prepare(ctx, names)
+	return perform(ctx, g.Actions().BeforeStart, names...)
 }
 
 // mayStart calls g.MayStart, unless g is nil, for all services that a change starts.
-func mayStart(ctx context.Context, g Preparer, starts []rollout.Start) (later []string, err error) {
+func mayStart(ctx context.Context, g Gates, starts []rollout.Start) (later []string, err error) {
 	if g == nil || len(starts) == 0 {
 		return nil, nil
 	}
@@ -49,7 +49,7 @@ func plansOf(plans map[string]machine.Plan, names []string) (all []MachinePlan) 
 }
 
 // startFirstWave starts the fresh machines that others have to wait for, and leaves the waiting ones to r.
-func startFirstWave(ctx context.Context, r *rollout.Rollout, g Preparer, plans map[string]machine.Plan) error {
+func startFirstWave(ctx context.Context, r *rollout.Rollout, g Gates, plans map[string]machine.Plan) error {
 	starts := startsOf(plansOf(plans, r.Fresh))
 	later, err := mayStart(ctx, g, starts)
 	if err != nil {

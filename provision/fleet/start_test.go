@@ -122,16 +122,18 @@ func TestApply_StartsDependentServiceLast(t *testing.T) {
 	}
 }
 
-// preparer is a startGuard that also records the calls to Prepare.
+// preparer is a startGuard that also records the machines of its BeforeStart action.
 type preparer struct {
 	*startGuard
 	prepared [][]string
 	refuses  error
 }
 
-func (p *preparer) Prepare(_ context.Context, names []string) error {
-	p.prepared = append(p.prepared, names)
-	return p.refuses
+func (p *preparer) Actions() Actions {
+	return Actions{BeforeStart: []Action{{Do: func(_ context.Context, names []string) error {
+		p.prepared = append(p.prepared, names)
+		return p.refuses
+	}}}}
 }
 
 func TestApply_PreparesMachinesJustBeforeStart(t *testing.T) {
@@ -172,12 +174,14 @@ func (neverJoined) Joined(context.Context) error {
 	return backoff.Permanent(errors.New("a is missing"))
 }
 
-// preceding is a guard that also records the call to BeforeFirst.
+// preceding is a guard that also records its BeforeFirst action.
 type preceding struct{ backwards }
 
-func (g preceding) BeforeFirst(context.Context) error {
-	g.note("before the first")
-	return nil
+func (g preceding) Actions() Actions {
+	return Actions{BeforeFirst: []Action{OnCluster("", func(context.Context) error {
+		g.note("before the first")
+		return nil
+	})}}
 }
 
 // Machine a is crash-looping but happens to be running when it is observed. Machine b only has a file to

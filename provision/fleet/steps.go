@@ -71,8 +71,8 @@ func (f *Fleet) runIntermediateSteps(ctx context.Context, targets, reachable map
 }
 
 // nextSteps returns the remaining steps. It rejects a next step that would change machines without any gates.
-func nextSteps(ctx context.Context, p Planner) ([]Step, error) {
-	todo, err := p.Steps(ctx)
+func nextSteps(ctx context.Context, g Guard) ([]Step, error) {
+	todo, err := g.Steps(ctx)
 	if err == nil && len(todo) > 0 && todo[0].Do == nil && todo[0].Gates == nil {
 		return nil, fmt.Errorf("step %q has no gates", todo[0].Text)
 	}

@@ -33,10 +33,7 @@ type FileSystem struct {
 	// PreviousDataDirs lists the previously declared data directories.
 	PreviousDataDirs []string
 
-	fleet.NoPrechecks
-	fleet.DefaultPlanner
-	fleet.NoPreparation
-	fleet.NoHandover
+	fleet.Defaults
 }
 
 // NewFileSystem returns the guard for a change to a spec. previous is ordered newest first, and on connects to a
@@ -62,6 +59,18 @@ func (f FileSystem) Conditions() rollout.Conditions {
 		After:   "the DataNode has sent its block report and HDFS is writable",
 		Healthy: "all DataNodes are live and no blocks are missing",
 	}
+}
+
+// Actions keeps the NameNode's directories and its list of DataNodes up to date, and creates Spark's directory.
+func (f FileSystem) Actions() fleet.Actions {
+	excludes := fleet.OnCluster("decommission undeclared DataNodes", f.syncExcludes)
+	healthy := fleet.Around{Before: []fleet.Action{excludes}, After: []fleet.Action{fleet.OnCluster("create Spark's directory", f.makeDirectories)}}
+	a := fleet.Actions{BeforeStart: []fleet.Action{{Text: "format a new file system", Do: f.Prepare}}, Joined: healthy, Healthy: healthy}
+	a.CanStop.After = []fleet.Action{fleet.OnMachine("create the NameNode's directories on new disks", f.Release)}
+	if len(f.Leaving) > 0 {
+		a.CanStop.Before = fleet.Only(f.leaves, excludes)
+	}
+	return a
 }
 
 // View queries the NameNode. A gate that calls it waits for as long as blocks are being reported or replicated.
@@ -111,7 +120,7 @@ func (f FileSystem) CanStop(ctx context.Context, machine string) error {
 	case err != nil:
 		return err
 	case f.leaves(machine):
-		return f.checkDecommissioned(ctx, v, machine)
+		return f.checkDecommissioned(v, machine)
 	case machine != f.NameNode.Machine && !f.live(v, machine):
 		return nil
 	}
@@ -160,23 +169,16 @@ func (f FileSystem) CheckRejoined(ctx context.Context, machine string) error {
 // Joined is the same as Healthy.
 func (f FileSystem) Joined(ctx context.Context) error { return f.Healthy(ctx) }
 
-// Healthy returns nil once the file system is healthy, uses exactly the declared DataNodes, and has
-// re-replicated the blocks from removed directories. It also creates Spark's directory.
+// Healthy returns nil once the file system is healthy and has re-replicated the blocks from removed directories.
 func (f FileSystem) Healthy(ctx context.Context) error {
 	v, err := f.View(ctx)
-	if err == nil {
-		err = f.syncExcludes(ctx, v)
-	}
 	if err == nil {
 		err = f.explainMissing(ctx, v, f.Judge(v, "").Err())
 	}
 	if err == nil && f.dropped() {
 		err = f.checkReplicated(ctx, "")
 	}
-	if err != nil {
-		return err
-	}
-	return f.makeDirectories(ctx)
+	return err
 }
 
 // CheckHealth returns nil if all DataNodes are live and every block would survive the loss of one.
@@ -226,10 +228,7 @@ func (f FileSystem) leaves(machine string) bool {
 }
 
 // checkDecommissioned returns nil once a departing DataNode's blocks have been replicated to the others.
-func (f FileSystem) checkDecommissioned(ctx context.Context, v View, machine string) error {
-	if err := f.syncExcludes(ctx, v); err != nil {
-		return err
-	}
+func (f FileSystem) checkDecommissioned(v View, machine string) error {
 	for _, s := range f.Leaving {
 		if node, registered := v.DataNodes[s.Address]; s.Machine == machine && registered && node.State != decommissioned {
 			return fmt.Errorf("the DataNode on %s is still being decommissioned (state: %s)", machine, node.State)
@@ -240,7 +239,11 @@ func (f FileSystem) checkDecommissioned(ctx context.Context, v View, machine str
 
 // syncExcludes decommissions registered DataNodes that are not declared, and recommissions declared ones. The
 // NameNode then re-replicates the blocks of decommissioned DataNodes, even dead ones.
-func (f FileSystem) syncExcludes(ctx context.Context, v View) error {
+func (f FileSystem) syncExcludes(ctx context.Context) error {
+	v, err := f.View(ctx)
+	if err != nil {
+		return err
+	}
 	var leaving []string
 	settled := true
 	for _, address := range slices.Sorted(maps.Keys(v.DataNodes)) {

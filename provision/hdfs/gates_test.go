@@ -216,7 +216,10 @@ func TestCanStop_DataNodeLeavesOnlyAfterDecommission(t *testing.T) {
 	n.On(remotetest.Any(), remotetest.Stdout(""))
 	f.Leaving = []jvm.Node{{Machine: "old", Address: "192.168.1.9"}}
 	n.nodes["192.168.1.9"] = Node{State: inService}
-	if err := f.CanStop(t.Context(), "old"); err == nil {
+	if err := f.CanStop(t.Context(), "old"); err == nil || len(n.Scripts()) > 0 {
+		t.Errorf("got %v after the scripts %v, want a check that fails and changes nothing", err, n.Scripts())
+	}
+	if err := fleet.MayStop(t.Context(), f, "old"); err == nil {
 		t.Error("a DataNode that was not told to leave may be stopped")
 	}
 	scripts := n.Scripts()
@@ -224,7 +227,7 @@ func TestCanStop_DataNodeLeavesOnlyAfterDecommission(t *testing.T) {
 		t.Errorf("the NameNode was told %v", scripts)
 	}
 	n.nodes["192.168.1.9"] = Node{State: "Decommission In Progress"}
-	if err := f.CanStop(t.Context(), "old"); err == nil || len(n.Scripts()) != 2 {
+	if err := fleet.MayStop(t.Context(), f, "old"); err == nil || len(n.Scripts()) != 2 {
 		t.Errorf("got %v after %d scripts, want to wait for the copies", err, len(n.Scripts()))
 	}
 	n.nodes["192.168.1.9"] = Node{State: decommissioned}
@@ -233,10 +236,13 @@ func TestCanStop_DataNodeLeavesOnlyAfterDecommission(t *testing.T) {
 	}
 }
 
-func TestHealthy_CreatesSparkDirectory(t *testing.T) {
+func TestComplete_CreatesSparkDirectory(t *testing.T) {
 	n, f := running(t)
+	if err := f.Healthy(t.Context()); err != nil || n.owner == SparkUser {
+		t.Fatalf("got %v and the owner %q, want a check that passes and changes nothing", err, n.owner)
+	}
 	for range 2 {
-		if err := f.Healthy(t.Context()); err != nil {
+		if err := fleet.Complete(t.Context(), f); err != nil {
 			t.Fatal(err)
 		}
 		if n.owner != SparkUser {

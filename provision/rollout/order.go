@@ -21,11 +21,19 @@ type Turn struct {
 	Down bool `json:"-"`
 }
 
-// Conditions describes what the gates of a change wait for.
+// Conditions describes what the gates of a change wait for, and the actions that accompany them.
 type Conditions struct {
 	Before  string `json:"before,omitempty"`
 	After   string `json:"after,omitempty"`
 	Healthy string `json:"healthy,omitempty"`
+	// FirstActions describes the changes that may be made before the first restart.
+	FirstActions string `json:"firstActions,omitempty"`
+	// BeforeActions describes the changes that may be made before each restart.
+	BeforeActions string `json:"beforeActions,omitempty"`
+	// AfterActions describes the changes that may be made after each restart.
+	AfterActions string `json:"afterActions,omitempty"`
+	// FinalActions describes the changes that may be made at the end of the change.
+	FinalActions string `json:"finalActions,omitempty"`
 	// Leaders is the condition that follows the preferred leader election after each restart. It is omitted if there is no election.
 	Leaders string `json:"leaders,omitempty"`
 	// MinHealthySeconds is how long the cluster must stay healthy before each restart of a broker.
@@ -43,15 +51,19 @@ func (c Conditions) Lines(clean func(string) string) (all []string) {
 			all = append(all, fmt.Sprintf("%-11s  %s %s", when, action, clean(what)))
 		}
 	}
+	add("first", "if needed:", c.FirstActions)
 	add("before each", "wait until", c.Before)
+	add("before each", "if needed:", c.BeforeActions)
 	if c.MinHealthySeconds > 0 {
 		add("before each", "wait until", fmt.Sprintf("the cluster has stayed healthy for %d s", c.MinHealthySeconds))
 	}
 	add("before each", "run on this host:", c.BeforeHook)
 	add("after each", "wait until", c.After)
+	add("after each", "if needed:", c.AfterActions)
 	add("after each", "elect the preferred leaders, and wait until", c.Leaders)
 	add("after each", "run on this host:", c.AfterHook)
 	add("at the end", "wait until", c.Healthy)
+	add("at the end", "if needed:", c.FinalActions)
 	return all
 }
 

@@ -18,10 +18,7 @@ type Workers struct {
 	// Dialer dials from the master's machine.
 	Dialer remote.Dialer
 
-	fleet.NoPrechecks
-	fleet.DefaultPlanner
-	fleet.NoPreparation
-	fleet.NoHandover
+	fleet.Defaults
 }
 
 // Conditions describes the gates for display in a plan.

@@ -33,10 +33,7 @@ type Ensemble struct {
 	// counted is the size of the server list before a member joins, or 0 if no member is joining.
 	counted int
 
-	fleet.NoPrechecks
-	fleet.DefaultPlanner
-	fleet.NoPreparation
-	fleet.NoHandover
+	fleet.Defaults
 }
 
 // NewEnsemble returns the guard for a change to a spec. previous is ordered newest first, and on connects to a declared

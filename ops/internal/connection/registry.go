@@ -11,7 +11,6 @@ import (
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/peers"
 	"weir/provision/kafka/registry"
-	"weir/provision/kafka/rolling"
 	"weir/provision/kafka/storage"
 	"weir/provision/remote"
 )
@@ -98,25 +97,6 @@ func (s *Session) Peers() peers.Network {
 		}
 	}
 	return n
-}
-
-// Controllers returns the gates for dedicated controllers, which use admin's connections. If the cluster has no
-// dedicated controllers, ok is false.
-func (s *Session) Controllers(admin *cluster.Admin) (c rolling.Controllers, ok bool) {
-	k := s.Cluster.Kafka
-	if k == nil || k.Controllers == nil {
-		return c, false
-	}
-	var addresses []string
-	c = rolling.NewControllers(rolling.Roll{Brokers: k.Controllers.Members, Peers: s.Peers(), Disks: map[string]storage.Disk{}})
-	for _, m := range s.Cluster.Machines {
-		if k.Controllers.Has(m.Name) {
-			addresses = append(addresses, address.WithPort(m.Address, k.Controllers.Port))
-			c.Disks[m.Name] = storage.Disk{Machine: s.On(m.Name), Dir: k.Controllers.DataDir, Config: k.Controllers.ConfigFile}
-		}
-	}
-	c.Admin = admin.ForControllers(addresses)
-	return c, true
 }
 
 // completeMetadata fills in what old brokers omit or report incorrectly: the controller, the broker list while

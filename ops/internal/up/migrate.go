@@ -20,7 +20,6 @@ import (
 	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/migration"
-	"weir/provision/kafka/rolling"
 	"weir/provision/runlog"
 )
 
@@ -103,8 +102,7 @@ func (a commands) phases(ctx context.Context, s *app.OpenedStack) (map[string]ka
 		return nil, err
 	}
 	defer session.Close()
-	m := migration.Migration{Spec: s.Config.KafkaSpec().WithDefaults(), Roll: rolling.Roll{Brokers: session.Cluster.Kafka.Brokers, Disks: session.BrokerDisks()}}
-	return m.Phases(ctx)
+	return migration.Phases(ctx, s.Config.KafkaSpec().WithDefaults(), session.Cluster.Kafka.Brokers, session.BrokerDisks())
 }
 
 // finishing reports whether any machine has entered the final, irreversible phase.

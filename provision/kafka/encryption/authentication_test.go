@@ -262,12 +262,12 @@ func TestPlanStages_AcceptsTokensUntilLastRestart(t *testing.T) {
 }
 
 func TestPortsAreClosed_FailsIfNoMachineRespondsInTime(t *testing.T) {
-	var e Encryption
-	e.Spec.Cluster, e.Spec.Brokers = "test", []kafka.Broker{{Machine: "m1"}}
-	e.Roll.Disks = map[string]storage.Disk{"m1": {Machine: remotetest.New("m1")}}
+	var s kafka.Spec
+	s.Cluster, s.Brokers = "test", []kafka.Broker{{Machine: "m1"}}
+	disks := map[string]storage.Disk{"m1": {Machine: remotetest.New("m1")}}
 	ctx, cancel := context.WithTimeout(t.Context(), 0)
 	defer cancel()
-	if closed, err := e.PortsAreClosed(ctx); !errors.Is(err, context.DeadlineExceeded) {
+	if closed, err := PortsAreClosed(ctx, s, disks); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("got %t and %v, want a timeout", closed, err)
 	}
 }

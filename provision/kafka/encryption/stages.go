@@ -11,6 +11,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/listener"
+	"weir/provision/kafka/storage"
 	"weir/provision/machine"
 	"weir/provision/parallel"
 	"weir/provision/properties"
@@ -107,12 +108,15 @@ func (e Encryption) runningListeners(ctx context.Context, c kafka.Controller) st
 // installed returns the settings in a node's file, or none if the machine has no such file. The plan reports a machine that
 // is unreachable.
 func (e Encryption) installed(ctx context.Context, name, file string) map[string]string {
-	disk, known := e.Roll.Disks[name]
-	if !known {
+	return installedOn(ctx, e.Roll.Disks[name], e.Spec.Cluster, file)
+}
+
+func installedOn(ctx context.Context, disk storage.Disk, cluster, file string) map[string]string {
+	if disk.Machine == nil {
 		return nil
 	}
 	seen, _ := machine.Observe(ctx, disk.Machine, machine.State{
-		Cluster: e.Spec.Cluster, Component: kafka.Component, Files: []machine.File{{Path: file, Owner: "root", Group: "root"}},
+		Cluster: cluster, Component: kafka.Component, Files: []machine.File{{Path: file, Owner: "root", Group: "root"}},
 	})
 	settings, _ := properties.Parse(seen.Files[file].Content)
 	return settings
@@ -120,9 +124,9 @@ func (e Encryption) installed(ctx context.Context, name, file string) map[string
 
 // PortsAreClosed reports whether there are brokers' files to read, and all of them reject unauthenticated clients. It fails
 // if ctx expires before it has read a file, because a slow machine can still be changed afterward.
-func (e Encryption) PortsAreClosed(ctx context.Context) (bool, error) {
-	names := parallel.Map(e.Spec.Brokers, func(b kafka.Broker) string {
-		return e.installed(ctx, b.Machine, e.Spec.ConfigFile())[listener.ControllerNamesKey]
+func PortsAreClosed(ctx context.Context, s kafka.Spec, disks map[string]storage.Disk) (bool, error) {
+	names := parallel.Map(s.Brokers, func(b kafka.Broker) string {
+		return installedOn(ctx, disks[b.Machine], s.Cluster, s.ConfigFile())[listener.ControllerNamesKey]
 	})
 	names = slices.DeleteFunc(names, func(one string) bool { return one == "" })
 	if len(names) == 0 && ctx.Err() != nil {

@@ -34,6 +34,8 @@ type Fake struct {
 	// BrokerFile, if set, is the content of every broker's properties file, and ControllerFile that of a migration controller
 	// next to each.
 	BrokerFile, ControllerFile string
+	// Offline is true if the partition has no leader, and the first broker is its last known leader.
+	Offline bool
 	// Levels holds the finalized feature levels.
 	Levels map[string]int16
 	// Znodes holds the content of ZooKeeper, by path.
@@ -140,6 +142,17 @@ func (f *Fake) respond(b kafka.Broker, req kmsg.Request) kmsg.Response {
 		for _, resource := range req.(*kmsg.DescribeConfigsRequest).Resources {
 			r.Resources = append(r.Resources, f.describeConfigs(b, resource))
 		}
+	case *kmsg.DescribeTopicPartitionsResponse:
+		f.add(kmsg.NameForKey(req.Key()), "")
+		if f.Offline {
+			p := kmsg.DescribeTopicPartitionsResponseTopicPartition{LastKnownELR: []int32{f.Running.Brokers[0].ID}}
+			r.Topics = []kmsg.DescribeTopicPartitionsResponseTopic{{Topic: kmsg.StringPtr("t"), Partitions: []kmsg.DescribeTopicPartitionsResponseTopicPartition{p}}}
+		}
+	case *kmsg.ListOffsetsResponse:
+		f.add(kmsg.NameForKey(req.Key()), "")
+		if f.Offline {
+			r.Topics = []kmsg.ListOffsetsResponseTopic{{Topic: "t", Partitions: make([]kmsg.ListOffsetsResponseTopicPartition, 1)}}
+		}
 	case *kmsg.RemoveRaftVoterResponse:
 		f.add(kmsg.NameForKey(req.Key()), "")
 		f.mu.Lock()
@@ -165,6 +178,9 @@ func (f *Fake) describeCluster(r *kmsg.MetadataResponse) {
 		}
 	}
 	r.ControllerID, r.ClusterID = p.Leader, kmsg.StringPtr(fakeClusterID)
+	if f.Offline {
+		p.Leader, p.ISR = -1, nil
+	}
 	r.Topics = []kmsg.MetadataResponseTopic{{Topic: kmsg.StringPtr("t"), Partitions: []kmsg.MetadataResponseTopicPartition{p}}}
 }
 

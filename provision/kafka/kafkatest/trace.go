@@ -18,6 +18,49 @@ type Trace struct {
 	text   strings.Builder
 	// removed lists the voters that the current call has removed.
 	removed []int32
+	// mayChange is true while an action runs that a plan describes. unplanned lists the changes at other times, and pending those
+	// of the current call.
+	mayChange          bool
+	pending, unplanned []string
+}
+
+// reads lists the prefixes of the requests and scripts that change nothing. Any other counts as a change. For ZooKeeper, only
+// the connection is recorded.
+var reads = []string{"view", "Describe", "List", "Metadata", "ApiVersions", "ZooKeeper", "inspect", "read", "observe", "reach", "listing"}
+
+// Unplanned returns the changes that a check has made, or an action without a description.
+func (t *Trace) Unplanned() []string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.unplanned
+}
+
+// during calls do with the given value of mayChange.
+func (t *Trace) during(mayChange bool, do func() error) error {
+	swap := func() {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		t.mayChange, mayChange = mayChange, t.mayChange
+	}
+	swap()
+	defer swap()
+	return do()
+}
+
+// poll is like [fleet.Around.Run], but allows changes only to the actions with a description, and to one that the check needs.
+func (t *Trace) poll(ctx context.Context, a fleet.Around, check func() error, machines ...string) error {
+	watch := func(actions []fleet.Action) (all []fleet.Action) {
+		for _, action := range actions {
+			all = append(all, fleet.Action{Do: func(ctx context.Context, machines []string) error {
+				return t.during(action.Text != "", func() error { return action.Do(ctx, machines) })
+			}})
+		}
+		return all
+	}
+	a = fleet.Around{Before: watch(a.Before), After: watch(a.After)}
+	return t.during(true, func() error {
+		return a.Run(ctx, func(context.Context) error { return t.during(false, check) }, machines...)
+	})
 }
 
 // event is a request or script. Consecutive events of one kind on different machines are merged, because they
@@ -30,6 +73,10 @@ type event struct {
 func (t *Trace) add(what, machine string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	isRead := func(prefix string) bool { return strings.HasPrefix(strings.TrimPrefix(what, "controller "), prefix) }
+	if !t.mayChange && !slices.ContainsFunc(reads, isRead) {
+		t.pending = append(t.pending, what)
+	}
 	if machine == "" {
 		t.events = append(t.events, event{what: what})
 		return
@@ -57,9 +104,12 @@ func (t *Trace) Returned(call string, err error, results ...any) {
 	for _, e := range t.events {
 		fmt.Fprintf(&t.text, "    %s\n", strings.TrimSpace(e.what+" "+strings.Join(slices.Sorted(slices.Values(e.machines)), " ")))
 	}
-	t.events, t.removed = nil, nil
+	for _, what := range t.pending {
+		t.unplanned = append(t.unplanned, call+": "+what)
+	}
+	t.events, t.removed, t.pending = nil, nil, nil
 	for _, result := range results {
-		if text := fmt.Sprint(result); text != "[]" && text != "map[]" {
+		if text := fmt.Sprint(result); text != "[]" && text != "map[]" && !strings.HasSuffix(text, ": ") {
 			fmt.Fprintf(&t.text, "    = %s\n", text)
 		}
 	}
@@ -77,8 +127,9 @@ func (t *Trace) String() string {
 
 // Restart calls everything that a rolling restart of the machines calls, even after an error.
 func (t *Trace) Restart(ctx context.Context, g fleet.Restarter, machines ...string) {
-	c := g.Conditions()
+	c, a := fleet.Describe(g, false), g.Actions()
 	t.Returned("Conditions", nil, c.Before, c.After, c.Healthy)
+	t.Returned("Actions", nil, "first: "+c.FirstActions, "before: "+c.BeforeActions, "after: "+c.AfterActions, "final: "+c.FinalActions)
 	turns, err := g.Order(ctx, slices.Clone(machines))
 	var batches []string
 	for _, b := range rollout.Batches(turns) {
@@ -86,26 +137,27 @@ func (t *Trace) Restart(ctx context.Context, g fleet.Restarter, machines ...stri
 	}
 	t.Returned("Order", err, batches)
 	for _, m := range machines {
-		t.Returned("MayStop "+m, fleet.MayStop(ctx, g, m))
-		t.Returned("IsBack "+m, fleet.IsBack(ctx, g, m))
+		t.Returned("MayStop "+m, t.poll(ctx, a.CanStop, func() error { return g.CanStop(ctx, m) }, m))
+		t.Returned("IsBack "+m, t.poll(ctx, a.Rejoined, func() error { return g.CheckRejoined(ctx, m) }, m))
 	}
-	if c.Leaders != "" {
-		t.Returned("RestoreLeaders", g.RestoreLeaders(ctx, nil))
+	if a.RestoreLeaders != nil {
+		t.Returned("RestoreLeaders", t.during(c.Leaders != "", func() error { return a.RestoreLeaders(ctx, nil) }))
 	}
-	t.Returned("Healthy", g.Healthy(ctx))
+	t.Returned("Healthy", t.poll(ctx, a.Healthy, func() error { return g.Healthy(ctx) }))
 }
 
 // Step calls everything that one step of a change calls if it starts and restarts the machines, even after an
 // error.
 func (t *Trace) Step(ctx context.Context, g fleet.Gates, start, restart []string) {
-	t.Returned("BeforeFirst", g.BeforeFirst(ctx))
+	a, pass := g.Actions(), func() error { return nil }
+	t.Returned("BeforeFirst", t.poll(ctx, fleet.Around{Before: a.BeforeFirst}, pass))
 	var starts []rollout.Start
 	for _, m := range start {
 		starts = append(starts, rollout.Start{Machine: m})
 	}
 	later, err := g.MayStart(ctx, starts)
 	t.Returned(fmt.Sprint("MayStart ", start), err, later)
-	t.Returned(fmt.Sprint("Prepare ", start), g.Prepare(ctx, start))
-	t.Returned("Joined", g.Joined(ctx))
+	t.Returned(fmt.Sprint("Prepare ", start), t.poll(ctx, fleet.Around{Before: a.BeforeStart}, pass, start...))
+	t.Returned("Joined", t.poll(ctx, a.Joined, func() error { return g.Joined(ctx) }))
 	t.Restart(ctx, g, restart...)
 }

@@ -28,9 +28,8 @@ type combinedGates struct {
 	rolling.Roll
 	controllers rolling.Roll
 	restarts    rolling.Restarts
-	// last is true for the final step of a change, which also applies the brokers' dynamic settings.
-	last bool
-	// ready must pass before any machine is changed, and done must pass at the end. Either may be nil.
+	// ready must pass before any machine is changed, and done must pass at the end. Either may be nil. The step without
+	// done is the last one of the change.
 	ready, done func(context.Context) error
 	// format formats a broker's empty log directory for KRaft. It is nil if the brokers are in ZooKeeper mode.
 	format func(ctx context.Context, machine string) error
@@ -81,16 +80,30 @@ func (c combinedGates) colocatedBroker(controller int32) int32 {
 	return controller
 }
 
-// Repair repairs the brokers' quorum, and then that of the migration controllers.
-func (c combinedGates) Repair(ctx context.Context) error {
+// Actions extends the brokers' actions to the migration controllers.
+func (c combinedGates) Actions() fleet.Actions {
+	a := c.Roll.Actions()
 	if c.ready != nil {
-		if err := c.ready(ctx); err != nil {
-			return err
-		}
+		a.CanStop.Before = slices.Insert(a.CanStop.Before, 0, fleet.OnCluster("", c.ready))
 	}
-	if err := c.Roll.Repair(ctx); err != nil {
-		return err
+	if c.done == nil {
+		a.Healthy = c.Completion()
 	}
+	a.BeforeStart = c.Preparation(c.Prepare)
+	a.CanStop.Before = append(a.CanStop.Before, fleet.OnCluster(textRepair, c.repair))
+	a.CanStop.After = append(a.CanStop.After, fleet.OnMachine(textReleaseController, c.release))
+	a.Rejoined.After = append(a.Rejoined.After, fleet.Only(c.Declares, fleet.OnMachine("add the migration controller to the quorum", c.admit))...)
+	a.Healthy.After = append(a.Healthy.After, c.controllers.Convergence())
+	return a
+}
+
+// Descriptions of the actions that several steps share.
+const (
+	textRepair            = "repair the quorum of the migration controllers"
+	textReleaseController = "format a migration controller's empty disk, or remove a departing one"
+)
+
+func (c combinedGates) repair(ctx context.Context) error {
 	v, err := c.quorum(ctx)
 	if err != nil {
 		return err
@@ -115,12 +128,9 @@ func (c combinedGates) CanStop(ctx context.Context, machine string) error {
 	return block.Err()
 }
 
-// Release extends the brokers' step by also removing a departing machine's controller from the quorum.
-func (c combinedGates) Release(ctx context.Context, machine string) error {
+// release prepares a machine's controller to stop. A departing one leaves the quorum.
+func (c combinedGates) release(ctx context.Context, machine string) error {
 	delete(c.restarts, machine)
-	if err := c.Roll.Release(ctx, machine); err != nil {
-		return err
-	}
 	if c.Declares(machine) {
 		return c.Prepare(ctx, []string{machine}) // the machine may restart with a different disk
 	}
@@ -139,11 +149,8 @@ func (c combinedGates) CheckRejoined(ctx context.Context, machine string) error 
 	return c.Roll.CheckRejoined(ctx, machine)
 }
 
-// Admit extends the brokers' step by also waiting until the machine's controller has caught up.
-func (c combinedGates) Admit(ctx context.Context, machine string) error {
-	if err := c.Roll.Admit(ctx, machine); err != nil || !c.Declares(machine) {
-		return err
-	}
+// admit returns nil once the machine's controller is a voter and has caught up.
+func (c combinedGates) admit(ctx context.Context, machine string) error {
 	v, err := c.quorum(ctx)
 	if err != nil {
 		return err
@@ -151,19 +158,9 @@ func (c combinedGates) Admit(ctx context.Context, machine string) error {
 	return c.controllers.EnsureVoter(ctx, v, machine, c.restarts.MaxFetchAge(machine))
 }
 
-// Healthy returns nil once the brokers are healthy, all controllers are voters and the done check passes.
+// Healthy returns nil once the brokers are healthy and the done check passes.
 func (c combinedGates) Healthy(ctx context.Context) error {
-	whole := c.Roll.Healthy
-	if c.last {
-		whole = c.Finish
-	}
-	if err := whole(ctx); err != nil {
-		return err
-	}
-	if err := c.controllers.SetVoters(ctx); err != nil {
-		return err
-	}
-	if err := c.controllers.CheckVoters(ctx); err != nil || c.done == nil {
+	if err := c.Roll.Healthy(ctx); err != nil || c.done == nil {
 		return err
 	}
 	return c.done(ctx)
@@ -186,16 +183,13 @@ func (c combinedGates) Prepare(ctx context.Context, machines []string) error {
 	return nil
 }
 
-// awaitingGates holds the health gates for the restart that gives the brokers the controllers' addresses.
-type awaitingGates struct{ rolling.Roll }
-
-// Healthy restores the preferred leaders before the controllers start. Otherwise Kafka would move the leaders
-// while the machines are busy starting controllers, and writes would stall for longer.
-func (a awaitingGates) Healthy(ctx context.Context) error {
-	if err := a.Admin.ElectPreferred(ctx); err != nil {
-		return err
-	}
-	return a.Roll.Healthy(ctx)
+// awaitingGates returns the gates for the restart that gives the brokers the controllers' addresses. They restore the preferred
+// leaders before the controllers start. Otherwise Kafka would move the leaders while the machines are busy starting
+// controllers, and writes would stall for longer.
+func (m Migration) awaitingGates() fleet.Gates {
+	a := m.Roll.Actions()
+	a.Healthy = fleet.Around{Before: []fleet.Action{m.Roll.Election()}}.Then(a.Healthy)
+	return fleet.WithActions(m.Roll, a)
 }
 
 // checkCopied returns nil once the controllers have copied the metadata and the brokers are healthy.
@@ -219,7 +213,7 @@ func (m Migration) checkCopied(ctx context.Context) error {
 
 // newCombinedGates returns the gates for the phases in which the brokers are connected to the controllers.
 func (m Migration) newCombinedGates(ready, done func(context.Context) error) combinedGates {
-	return combinedGates{Roll: m.Roll, controllers: m.controllers, restarts: rolling.Restarts{}, last: done == nil, ready: ready, done: done}
+	return combinedGates{Roll: m.Roll, controllers: m.controllers, restarts: rolling.Restarts{}, ready: ready, done: done}
 }
 
 // kraftGates returns the gates for restarting the brokers in KRaft mode.
@@ -323,20 +317,21 @@ func (f finalizingGates) Prepare(ctx context.Context, machines []string) error {
 	return f.combinedGates.Prepare(ctx, with)
 }
 
-// Release formats no migration controller on a machine that has none.
-func (f finalizingGates) Release(ctx context.Context, machine string) error {
-	if f.Declares(machine) && !f.statuses[machine].controller {
-		return f.Roll.Release(ctx, machine)
-	}
-	return f.combinedGates.Release(ctx, machine)
+// Actions leaves each broker an observer, and adds all voters in quick succession at the end. The machine of the first has
+// two of four votes until the second is added, so the quorum would not survive its loss.
+func (f finalizingGates) Actions() fleet.Actions {
+	a := f.combinedGates.Actions()
+	hasController := func(machine string) bool { return !f.Declares(machine) || f.statuses[machine].controller }
+	a.BeforeStart, a.Rejoined = f.Preparation(f.Prepare), f.Upkeep()
+	a.CanStop.Before = append(a.CanStop.Before, fleet.OnCluster("remove lost migration controllers from the quorum", f.removeLost))
+	a.CanStop.After = append(f.Roll.Actions().CanStop.After, fleet.Only(hasController, fleet.OnMachine(textReleaseController, f.release))...)
+	a.Healthy = fleet.Around{After: []fleet.Action{fleet.OnCluster("add the brokers to the quorum", f.admitAll)}}
+	return a
 }
 
-// Repair also removes the migration controllers that were lost with their machines from the quorum, because they count
+// removeLost removes the migration controllers that were lost with their machines from the quorum, because they count
 // toward the majority that every restart requires.
-func (f finalizingGates) Repair(ctx context.Context) error {
-	if err := f.combinedGates.Repair(ctx); err != nil {
-		return err
-	}
+func (f finalizingGates) removeLost(ctx context.Context) error {
 	var lost []int32
 	for name, id := range f.controllers.Brokers {
 		if !f.statuses[name].controller {
@@ -358,17 +353,19 @@ func (f finalizingGates) CheckRejoined(ctx context.Context, machine string) erro
 	return f.Roll.CheckRejoined(ctx, machine)
 }
 
-// Admit leaves the broker an observer, so that Healthy adds all voters in quick succession. The machine of the first has
-// two of four votes until the second is added, so the quorum would not survive its loss.
-func (finalizingGates) Admit(context.Context, string) error { return nil }
-
-// Healthy returns nil once all brokers are voters alongside the migration controllers.
+// Healthy checks only the brokers, because the voters are not the declared ones yet.
 func (f finalizingGates) Healthy(ctx context.Context) error {
 	v, err := f.Admin.View(ctx)
 	if err != nil {
 		return err
 	}
-	if err := append(v.CheckBrokers(f.Machines()), v.CheckPartitions()...).Err(); err != nil {
+	return append(v.CheckBrokers(f.Machines()), v.CheckPartitions()...).Err()
+}
+
+// admitAll returns nil once all brokers are voters alongside the migration controllers.
+func (f finalizingGates) admitAll(ctx context.Context) error {
+	v, err := f.Admin.View(ctx)
+	if err != nil {
 		return err
 	}
 	return f.Reach(ctx, v, f.AdmitAll(v))

@@ -245,7 +245,7 @@ func (m Migration) forwardSteps(obs observation) ([]fleet.Step, error) {
 		return []fleet.Step{{Text: textAgain, States: m.states(atLeastCopying, obs.machineStatuses), Gates: m.newStartGates(nil)}, last}, nil
 	}
 	if obs.any(func(p machineStatus) bool { return p.phase() < kafka.Awaiting || p.pending || p.stopped }) {
-		steps = append(steps, fleet.Step{Text: textAwait, States: m.states(atLeastAwaiting, obs.machineStatuses), Gates: awaitingGates{m.Roll}})
+		steps = append(steps, fleet.Step{Text: textAwait, States: m.states(atLeastAwaiting, obs.machineStatuses), Gates: m.awaitingGates()})
 	}
 	return append(steps, fleet.Step{Text: textCopy, States: m.states(fixedPhase(kafka.Copying), obs.machineStatuses), Gates: m.newStartGates(m.awaitTakeover())}, last), nil
 }

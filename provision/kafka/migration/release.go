@@ -145,12 +145,9 @@ func (m Migration) clearScriptFor(string) string {
 	return fmt.Sprintf(clearScript, remote.QuoteAll(l.DataDir, l.LogDir, l.TempDir), remote.Quote(m.Spec.ControllerFile()))
 }
 
-// CleanUp deletes the data left by the migration controllers after a migration is finalized. In any other phase it
+// cleanUp deletes the data left by the migration controllers after a migration is finalized. In any other phase it
 // does nothing.
-func (m Migration) CleanUp(ctx context.Context) error {
-	if m.Spec.Phase() != kafka.InKRaft || !m.Spec.CanMigrate() {
-		return nil
-	}
+func (m Migration) cleanUp(ctx context.Context) error {
 	all, err := m.statuses(ctx)
 	if err != nil {
 		return err
@@ -218,7 +215,7 @@ const (
 	reregisterTimeout = 10 * time.Second
 )
 
-// awaitTakeover returns a check like [Migration.checkCopied] that also restarts the brokers one at a time if
+// awaitTakeover returns a check like [Migration.checkCopied] whose error calls for restarting the brokers one at a time if
 // the controllers keep waiting for one to register.
 //
 // A broker truncates the records that it fetched from a leader that never had a majority. If those records held
@@ -226,6 +223,16 @@ const (
 // (KRaftControlRecordStateMachine.truncateNewEntries, still in 4.4). No API reveals which broker is affected.
 func (m Migration) awaitTakeover() func(context.Context) error {
 	left, wait, since := slices.Sorted(maps.Keys(m.Roll.Brokers)), registerTimeout, time.Time{}
+	restartNext := func(ctx context.Context) error {
+		turns, err := m.Roll.Order(ctx, left)
+		if err != nil {
+			return err
+		}
+		next := turns[0].Machine
+		left = slices.DeleteFunc(left, func(name string) bool { return name == next })
+		wait, since = reregisterTimeout, time.Time{}
+		return m.restart(ctx, next)
+	}
 	return func(ctx context.Context) error {
 		err := m.checkCopied(ctx)
 		switch {
@@ -234,14 +241,7 @@ func (m Migration) awaitTakeover() func(context.Context) error {
 		case since.IsZero():
 			since = time.Now()
 		case len(left) > 0 && time.Since(since) > timeout.Scaled(ctx, wait):
-			turns, failed := m.Roll.Order(ctx, left)
-			if failed != nil {
-				return failed
-			}
-			next := turns[0].Machine
-			left = slices.DeleteFunc(left, func(name string) bool { return name == next })
-			wait, since = reregisterTimeout, time.Time{}
-			return errors.Join(m.restart(ctx, next), err)
+			return fleet.Needs(err, restartNext)
 		}
 		return err
 	}

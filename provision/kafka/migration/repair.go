@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 
+	"weir/provision/fleet"
 	"weir/provision/kafka"
 	"weir/provision/kafka/rolling"
 )
@@ -28,11 +29,15 @@ func (m Migration) MayLeave(ctx context.Context, unreachable, interrupted []stri
 	return m.Roll.MayLeave(ctx, unreachable, interrupted)
 }
 
-// Finish completes a change that has no migration steps left. An interrupted run may have rebuilt a migration controller
-// without making it a voter.
-func (m Migration) Finish(ctx context.Context) error {
-	if m.Spec.Phase() == kafka.Migrated {
-		return m.newCombinedGates(nil, nil).Healthy(ctx)
+// Completion returns the actions that complete a change that has no migration steps left. An interrupted run may have rebuilt a
+// migration controller without making it a voter, or left the metadata of one that it removed.
+func (m Migration) Completion() fleet.Around {
+	switch a := m.Roll.Completion(); {
+	case m.Spec.Phase() == kafka.Migrated:
+		return m.newCombinedGates(nil, nil).Actions().Healthy
+	case m.Spec.Phase() == kafka.InKRaft && m.Spec.CanMigrate():
+		return fleet.Around{Before: []fleet.Action{fleet.OnCluster("delete the metadata of former migration controllers", m.cleanUp)}}.Then(a)
+	default:
+		return a
 	}
-	return m.Roll.Finish(ctx)
 }

@@ -46,10 +46,14 @@ func (t toleratingStalled) CheckRejoined(ctx context.Context, machine string) er
 	return t.gatesFor(r).CheckRejoined(ctx, machine)
 }
 
-func (t toleratingStalled) RestoreLeaders(ctx context.Context, stopping []string) error {
-	r, err := t.roll.IgnoreStalled(ctx)
-	if err != nil {
-		return err
+func (t toleratingStalled) Actions() fleet.Actions {
+	a := t.Gates.Actions()
+	a.RestoreLeaders = func(ctx context.Context, stopping []string) error {
+		r, err := t.roll.IgnoreStalled(ctx)
+		if err != nil {
+			return err
+		}
+		return r.RestoreLeaders(ctx, stopping)
 	}
-	return t.gatesFor(r).RestoreLeaders(ctx, stopping)
+	return a
 }

@@ -2,7 +2,6 @@ package migration
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -74,12 +73,13 @@ func (b startGates) Prepare(ctx context.Context, _ []string) error {
 	return b.combined.Prepare(ctx, slices.Sorted(maps.Keys(b.combined.controllers.Brokers)))
 }
 
-// Release extends the brokers' step by also formatting the controllers' directories.
-func (b startGates) Release(ctx context.Context, machine string) error {
-	if err := b.Roll.Release(ctx, machine); err != nil {
-		return err
-	}
-	return b.Prepare(ctx, []string{machine})
+// Actions extends the brokers' actions by formatting the controllers' directories and repairing their quorum.
+func (b startGates) Actions() fleet.Actions {
+	a := b.Roll.Actions()
+	a.BeforeStart, a.Healthy = b.Preparation(b.Prepare), fleet.Around{}
+	a.CanStop.Before = slices.Insert(a.CanStop.Before, 0, fleet.OnCluster(textRepair, b.repair))
+	a.CanStop.After = append(a.CanStop.After, a.BeforeStart...)
+	return a
 }
 
 // Order returns the restart order of the brokers. If some controllers are already running, machines without a
@@ -96,14 +96,13 @@ func (b startGates) Order(ctx context.Context, pending []string) ([]rollout.Turn
 	return b.OrderBy(v, pending, "its broker is the active controller", b.combined.caughtUp(q))
 }
 
-// Repair adds replaced controllers to the quorum, if it has a leader.
-func (b startGates) Repair(ctx context.Context) error {
-	if v, err := b.combined.controllers.Admin.View(ctx); err == nil {
-		if err := b.combined.controllers.RepairQuorum(ctx, v); err != nil {
-			return err
-		}
+// repair adds replaced controllers to the quorum, if it has a leader.
+func (b startGates) repair(ctx context.Context) error {
+	v, err := b.combined.controllers.Admin.View(ctx)
+	if err != nil {
+		return nil
 	}
-	return b.Roll.Repair(ctx)
+	return b.combined.controllers.RepairQuorum(ctx, v)
 }
 
 // CanStop also requires a majority of the other controllers once they have a leader. A running controller restarts in
@@ -124,7 +123,7 @@ func (b startGates) CanStop(ctx context.Context, machine string) error {
 // Healthy returns nil once all controllers are voters and the done check passes.
 func (b startGates) Healthy(ctx context.Context) error {
 	if err := b.combined.controllers.CheckVoters(ctx); err != nil {
-		return errors.Join(err, b.combined.controllers.SetVoters(ctx)) // a replaced controller joins as an observer
+		return fleet.Needs(err, b.combined.controllers.SetVoters) // a replaced controller joins as an observer
 	}
 	if b.combined.done == nil {
 		return nil
@@ -132,24 +131,13 @@ func (b startGates) Healthy(ctx context.Context) error {
 	return b.combined.done(ctx)
 }
 
-// rollbackGates holds the health gates for the last rollback step, in which the brokers restart as plain
-// ZooKeeper brokers.
-type rollbackGates struct {
-	fleet.Gates
-	migration Migration
-}
-
-// newRollbackGates returns gates that tolerate stalled leaders. Some brokers may have stalled when the
-// controllers stopped, just as when the controllers take over.
-func (m Migration) newRollbackGates() rollbackGates {
-	return rollbackGates{tolerateStalled(m.Roll, func(r rolling.Roll) fleet.Gates { return r }), m}
-}
-
-// Healthy finishes the change and deletes the KRaft metadata from the brokers' disks, because a later migration
-// would otherwise make them look for controllers that no longer exist.
-func (r rollbackGates) Healthy(ctx context.Context) error {
-	if err := r.migration.Roll.Finish(ctx); err != nil {
-		return err
-	}
-	return r.migration.forget(ctx)
+// newRollbackGates returns the gates for the last rollback step, in which the brokers restart as plain ZooKeeper brokers. Some
+// may have stalled when the controllers stopped, just as when the controllers take over. The KRaft metadata is deleted from the
+// brokers' disks, because a later migration would otherwise make them look for controllers that no longer exist.
+func (m Migration) newRollbackGates() fleet.Gates {
+	g := tolerateStalled(m.Roll, func(r rolling.Roll) fleet.Gates { return r })
+	a := g.Actions()
+	a.Healthy = m.Roll.Completion()
+	a.Healthy.After = append(a.Healthy.After, fleet.OnCluster("delete the brokers' copies of the KRaft metadata", m.forget))
+	return fleet.WithActions(g, a)
 }

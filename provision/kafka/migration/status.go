@@ -75,9 +75,13 @@ func statusOf(broker, controller storage.Observation, brokerOnly bool) machineSt
 type machineStatuses map[string]machineStatus
 
 func (m Migration) statuses(ctx context.Context) (machineStatuses, error) {
-	names := slices.Sorted(maps.Keys(m.Roll.Brokers))
+	return readStatuses(ctx, m.Spec, m.Roll.Brokers, m.Roll.Disks)
+}
+
+func readStatuses(ctx context.Context, s kafka.Spec, ids map[string]int32, disks map[string]storage.Disk) (machineStatuses, error) {
+	names := slices.Sorted(maps.Keys(ids))
 	brokers, errs := parallel.Try(names, func(name string) (storage.Observation, error) {
-		return m.Roll.Disks[name].Observe(ctx, m.Roll.Brokers[name])
+		return disks[name].Observe(ctx, ids[name])
 	})
 	var reached []int
 	for i, err := range errs {
@@ -86,21 +90,21 @@ func (m Migration) statuses(ctx context.Context) (machineStatuses, error) {
 		}
 	}
 	controllers, failed := parallel.Try(reached, func(i int) (storage.Observation, error) {
-		return storage.ControllerDisk(m.Spec, m.Roll.Disks[names[i]].Machine).Observe(ctx, kafka.ControllerID(brokers[i].ID))
+		return storage.ControllerDisk(s, disks[names[i]].Machine).Observe(ctx, kafka.ControllerID(brokers[i].ID))
 	})
 	found := machineStatuses{}
 	for j, i := range reached {
 		if failed[j] == nil {
-			found[names[i]] = statusOf(brokers[i], controllers[j], slices.Contains(m.Spec.BrokerOnly(), names[i]))
+			found[names[i]] = statusOf(brokers[i], controllers[j], slices.Contains(s.BrokerOnly(), names[i]))
 		}
 	}
 	return found, errors.Join(slices.Concat(errs, failed)...)
 }
 
-// Phases returns the migration phase of each reachable declared machine, based on its files. It requires only
-// the spec, the broker IDs and their disks.
-func (m Migration) Phases(ctx context.Context) (map[string]kafka.Phase, error) {
-	all, err := m.statuses(ctx)
+// Phases returns the migration phase of each reachable declared machine, based on its files. The brokers' IDs and
+// disks are keyed by machine.
+func Phases(ctx context.Context, s kafka.Spec, ids map[string]int32, disks map[string]storage.Disk) (map[string]kafka.Phase, error) {
+	all, err := readStatuses(ctx, s, ids, disks)
 	phases := map[string]kafka.Phase{}
 	for name, p := range all {
 		phases[name] = p.phase()

@@ -60,6 +60,7 @@ func scenarios(t *testing.T) []scenario {
 		{name: "rolling-restart-zookeeper", want: phase(kafka.InZooKeeper), cluster: &kafkatest.Fake{Running: phase(kafka.InZooKeeper), BrokerFile: inZooKeeper}, start: m3, restart: all},
 		{name: "broker-down", want: four, cluster: &kafkatest.Fake{Running: four, Down: []string{"m4"}}, start: m3, restart: m1, unreachable: []string{"m4"}},
 		{name: "broker-down-tolerated", want: five, cluster: &kafkatest.Fake{Running: five, Down: []string{"m5"}}, start: m3, restart: m1, unreachable: []string{"m5"}},
+		{name: "offline-partition", want: combined, cluster: &kafkatest.Fake{Running: combined, Offline: true}, restart: m1},
 		{name: "add-machine", want: combined, cluster: &kafkatest.Fake{Running: two, Empty: m3}, start: m3, restart: m1},
 		{name: "remove-machine", want: combined, cluster: &kafkatest.Fake{Running: four}, leaving: map[string]rolling.DepartingBroker{"m4": {ID: 9}}, start: m3, restart: []string{"m1", "m4"}},
 		{name: "dedicated", want: dedicated, cluster: &kafkatest.Fake{Running: dedicated}, start: m3, restart: []string{"m1", "m2", "m4"}, unreachable: []string{"m5"}},
@@ -130,7 +131,7 @@ func (c scenario) record(ctx context.Context, title string, g fleet.Guard) {
 }
 
 // The golden files show which requests and scripts each check consists of. A line that disappears from them is a
-// check that no longer runs.
+// check that no longer runs. Only the actions that a plan describes may change anything.
 func TestGuard_Calls(t *testing.T) {
 	for _, c := range scenarios(t) {
 		t.Run(c.name, func(t *testing.T) {
@@ -142,6 +143,9 @@ func TestGuard_Calls(t *testing.T) {
 				partial, deferred := g.Without(t.Context(), c.unreachable, plans)
 				c.cluster.Returned("Without", nil, deferred)
 				c.record(t.Context(), "without "+strings.Join(c.unreachable, ", "), partial)
+			}
+			if changes := c.cluster.Unplanned(); len(changes) > 0 {
+				t.Errorf("got changes outside of the described actions: %q", changes)
 			}
 			golden.Compare(t, "calls/"+c.name, c.cluster.String())
 		})

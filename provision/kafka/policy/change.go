@@ -7,11 +7,11 @@ import (
 	"slices"
 	"sync"
 
-	"weir/provision/broker"
 	"weir/provision/broker/login"
 	"weir/provision/departure"
 	"weir/provision/fleet"
 	"weir/provision/health"
+	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/admins"
 	"weir/provision/kafka/encryption"
@@ -213,46 +213,45 @@ func (c Change) roll() (rolling.Roll, func(context.Context), error) {
 	}
 	disks := c.disks()
 	var warned sync.Map // deduplicates warnings, because gates are polled repeatedly
-	roll := rolling.Roll{
-		Admin: admin, Mode: rolling.ModeFor(spec), Brokers: brokers, BrokerOnly: spec.BrokerOnly(), Leaving: leavers, Disks: disks, AcceptDataLoss: c.AcceptDataLoss, Stack: c.Stack,
-		Batching: batching(spec, previous),
-		Peers:    peers.Network{Endpoints: peers.Of(spec, previous), On: func(name string) remote.Runner { return disks[name].Machine }},
-		Warn: func(machine string, f health.Findings) {
-			text := machine + ": " + f.Err().Error()
-			if _, again := warned.LoadOrStore(text, true); !again {
-				c.Warn(text)
-			}
-		},
-		OnVoterChanged: func(step machine.Step) { report("", []machine.Step{step}) },
-		Formatting: storage.Formatting{Formats: storage.Formats(spec), Random: rand.Reader, Formatted: func(name, dir, cluster string) {
-			report(name, []machine.Step{{Phase: machine.Switch, Action: machine.Create, Kind: "metadata", Target: dir, Detail: "cluster id " + cluster}})
-		}},
-		Settings: rolling.Settings{
-			Dynamic: kafka.Dynamic(spec), Removed: withdrawn, Renewals: kafka.Renewals(spec),
-			Logging:            rolling.Logging{Declared: version.LogLevels(spec.LogLevels), Nodes: spec.LoggingNodes(), Applied: report},
-			Reconfigured:       func(name string, settings map[string]string) { report(name, rolling.SettingSteps(settings)) },
-			OnOverridesDeleted: func(name string, settings []string) { report(name, rolling.WithdrawalSteps(settings)) },
-		},
-		Levels: rolling.Levels{Upgraded: upgraded, Finalize: c.raisesLevels(), OnRaised: func(levels []kafka.Level) {
-			report("", rolling.LevelSteps(levels))
-			for _, l := range levels {
-				c.Warn("raised a feature level (irreversible): " + l.String())
-			}
-		}},
+	nodes := inventory.Kafka{
+		Brokers: brokers, BrokerOnly: spec.BrokerOnly(), MaxConcurrentRestarts: maxConcurrentRestarts(spec, previous),
+		RebuildThrottle: spec.RebuildThrottle, Throttles: kafka.DeclaredThrottles(spec.Config),
 	}
-	roll.Rebuilds = roll.SuperviseRebuilds(spec.RebuildThrottle)
-	roll.Rebuilds.StandingRate = kafka.DeclaredThrottles(spec.Config)[broker.FollowerRate]
-	roll.Rebuilds.NewCluster, roll.Rebuilds.OnStep = len(previous) == 0, func(step machine.Step) { report("", []machine.Step{step}) }
+	network := peers.Network{Endpoints: peers.Of(spec, previous), On: func(name string) remote.Runner { return disks[name].Machine }}
+	roll := rolling.New(admin, nodes, disks, network, func(machine string, f health.Findings) {
+		text := machine + ": " + f.Err().Error()
+		if _, again := warned.LoadOrStore(text, true); !again {
+			c.Warn(text)
+		}
+	})
+	roll.Mode, roll.Leaving, roll.AcceptDataLoss, roll.Stack = rolling.ModeFor(spec), leavers, c.AcceptDataLoss, c.Stack
+	onStep := func(step machine.Step) { report("", []machine.Step{step}) }
+	roll.OnVoterChanged, roll.Rebuilds.OnStep, roll.Rebuilds.NewCluster = onStep, onStep, len(previous) == 0
+	roll.Formatting = storage.Formatting{Formats: storage.Formats(spec), Random: rand.Reader, Formatted: func(name, dir, cluster string) {
+		report(name, []machine.Step{{Phase: machine.Switch, Action: machine.Create, Kind: "metadata", Target: dir, Detail: "cluster id " + cluster}})
+	}}
+	roll.Settings = rolling.Settings{
+		Dynamic: kafka.Dynamic(spec), Removed: withdrawn, Renewals: kafka.Renewals(spec),
+		Logging:            rolling.Logging{Declared: version.LogLevels(spec.LogLevels), Nodes: spec.LoggingNodes(), Applied: report},
+		Reconfigured:       func(name string, settings map[string]string) { report(name, rolling.SettingSteps(settings)) },
+		OnOverridesDeleted: func(name string, settings []string) { report(name, rolling.WithdrawalSteps(settings)) },
+	}
+	roll.Levels = rolling.Levels{Upgraded: upgraded, Finalize: c.raisesLevels(), OnRaised: func(levels []kafka.Level) {
+		report("", rolling.LevelSteps(levels))
+		for _, l := range levels {
+			c.Warn("raised a feature level (irreversible): " + l.String())
+		}
+	}}
 	return roll, choose, nil
 }
 
-// batching returns the declared limit, except in a migration to KRaft, whose controllers share the brokers' machines
+// maxConcurrentRestarts returns the declared limit, except in a migration to KRaft, whose controllers share the brokers' machines
 // and are not always visible to the brokers.
-func batching(spec kafka.Spec, previous []kafka.Spec) rolling.Batching {
+func maxConcurrentRestarts(spec kafka.Spec, previous []kafka.Spec) int {
 	if migrates := func(s kafka.Spec) bool { return s.Phase() == kafka.Migrated }; migrates(spec) || slices.ContainsFunc(previous, migrates) {
-		return rolling.Batching{}
+		return 0
 	}
-	return rolling.Batching{Max: spec.MaxConcurrentRestarts}
+	return spec.MaxConcurrentRestarts
 }
 
 // disks returns each node's current and previous log directories.

@@ -131,5 +131,5 @@ func (c Change) MayClosePorts(ctx context.Context) bool {
 func (c Change) PortsAreClosed(ctx context.Context) (bool, error) {
 	ctx, cancel := admins.LimitDescribe(ctx)
 	defer cancel()
-	return encryption.Encryption{Spec: c.Spec, Roll: rolling.Roll{Disks: c.disks()}}.PortsAreClosed(ctx)
+	return encryption.PortsAreClosed(ctx, c.Spec, c.disks())
 }

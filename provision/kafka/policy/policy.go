@@ -44,11 +44,10 @@ func (g combined) MayStart(ctx context.Context, starts []rollout.Start) ([]strin
 	return g.Roll.MayStart(ctx, starts)
 }
 
-func (g combined) Healthy(ctx context.Context) error {
-	if err := g.migrator.CleanUp(ctx); err != nil {
-		return err
-	}
-	return g.migrator.Finish(ctx)
+func (g combined) Actions() fleet.Actions {
+	a := g.Roll.Actions()
+	a.Healthy = g.migrator.Completion()
+	return a
 }
 
 // Steps returns the remaining migration steps, or otherwise the steps that change the listeners.
@@ -57,19 +56,11 @@ func (g combined) Steps(ctx context.Context) ([]fleet.Step, error) {
 	if len(steps) > 0 || err != nil {
 		return steps, err
 	}
-	listeners := g.listeners
-	listeners.Roll, listeners.IntermediateGates, listeners.FinalGates = g.Roll, repairing{g.Roll}, g
+	listeners, repairing := g.listeners, g.Roll.Actions()
+	// In an intermediate step, a rebuilt node may be the only one that changes, so no restart repairs the quorum.
+	repairing.Healthy.Before = repairing.CanStop.Before
+	listeners.Roll, listeners.IntermediateGates, listeners.FinalGates = g.Roll, fleet.WithActions(g.Roll, repairing), g
 	return listeners.Steps(ctx)
-}
-
-// repairing extends the gates of an intermediate step, in which a rebuilt node may be the only one that changes.
-type repairing struct{ rolling.Roll }
-
-func (g repairing) Healthy(ctx context.Context) error {
-	if err := g.Repair(ctx); err != nil {
-		return err
-	}
-	return g.Roll.Healthy(ctx)
 }
 
 // Without defers the brokers that cannot be restarted safely now.

@@ -24,7 +24,7 @@ var errRoles = fleet.NotDeferrable{Reason: "the controllers can only be changed 
 // deferUnsafe returns the reason for each planned machine that must not change while another is unreachable. If
 // the change takes several steps, that is all of them. Otherwise check decides for each machine that would
 // start or stop a service.
-func deferUnsafe(ctx context.Context, g fleet.Planner, plans map[string]machine.Plan, check func(string, machine.Plan) error) map[string]error {
+func deferUnsafe(ctx context.Context, g fleet.Guard, plans map[string]machine.Plan, check func(string, machine.Plan) error) map[string]error {
 	deferred := map[string]error{}
 	if len(plans) == 0 {
 		return deferred
@@ -58,5 +58,5 @@ func (skipping) Steps(context.Context) ([]fleet.Step, error) { return nil, nil }
 
 // Without defers all changes if further machines are unreachable.
 func (skipping) Without(ctx context.Context, unreachable []string, plans map[string]machine.Plan) (fleet.Guard, map[string]error) {
-	return fleet.DefaultPlanner{}.Without(ctx, unreachable, plans)
+	return fleet.Defaults{}.Without(ctx, unreachable, plans)
 }

@@ -215,13 +215,23 @@ func (s *Supervisor) beginLate(ctx context.Context, v cluster.View) bool {
 	return s.begin(ctx, v, kept)
 }
 
-// Finish is like Steer with a new view. It sends no request unless the latest view had a rebuild.
+// Notice records whether a view has a rebuild, for Finish. It sends no request.
+func (s *Supervisor) Notice(v cluster.View) {
+	if s == nil {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.active = len(unfinished(v)) > 0
+}
+
+// Finish is like Steer with a new view. It sends no request unless the latest view had a rebuild, or one may have to begin.
 func (s *Supervisor) Finish(ctx context.Context) error {
 	if s == nil {
 		return nil
 	}
 	s.mu.Lock()
-	active := s.active
+	active := s.active || len(s.unchecked) > 0
 	s.mu.Unlock()
 	if !active {
 		return nil

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"weir/provision/fleet"
 	"weir/provision/kafka"
 	"weir/provision/kafka/quorum"
 	"weir/provision/kafka/rolling"
@@ -79,12 +80,14 @@ func (g gates) MayStart(ctx context.Context, starts []rollout.Start) ([]string, 
 	return g.change.MayStart(ctx, starts)
 }
 
-// Repair also removes the former voters that would block every restart.
-func (g gates) Repair(ctx context.Context) error {
-	if err := g.Roll.Repair(ctx); err != nil {
-		return err
-	}
-	return g.change.execute(ctx, quorum.Goal{Remove: quorum.LaggingFormer})
+// Actions also removes the former voters that would block every restart.
+func (g gates) Actions() fleet.Actions {
+	a := g.Roll.Actions()
+	a.CanStop.Before = append(a.CanStop.Before, fleet.OnCluster("remove lagging former voters", func(ctx context.Context) error {
+		return g.change.execute(ctx, quorum.Goal{Remove: quorum.LaggingFormer})
+	}))
+	a.Joined, a.Healthy = fleet.Around{}, fleet.Around{}
+	return a
 }
 
 // Joined checks only the partitions, because new broker-only nodes start in the last step.
@@ -98,24 +101,22 @@ func (g gates) Joined(ctx context.Context) error {
 
 func (g gates) Healthy(ctx context.Context) error { return g.Joined(ctx) }
 
-// refreshGates holds the health gates for restarting brokers with other bootstrap controllers.
-type refreshGates struct {
-	gates
-	// spec declares the bootstrap controllers.
-	spec kafka.Spec
-}
-
-// Release rewrites only the broker's bootstrap controllers. The declared state would also change its roles, or stop a
-// controller on its machine, both of which must wait until they have left the quorum.
-func (g refreshGates) Release(ctx context.Context, name string) error {
-	disk := g.Disks[name]
-	err := disk.SetBootstrapControllers(ctx, g.spec.BootstrapControllers(g.spec.BrokerNode(kafka.Broker{Machine: name, ID: g.Brokers[name]})))
-	if err == nil && g.change.OnEvent != nil {
-		g.change.OnEvent(machine.Event{Machine: name, Step: machine.Step{
-			Phase: machine.Switch, Action: machine.Change, Kind: "file", Target: disk.Config, Detail: kafka.BootstrapControllersKey,
-		}})
-	}
-	return err
+// newRefreshGates returns the gates for restarting brokers with the bootstrap controllers of a spec. They rewrite only that setting. The
+// declared state would also change a broker's roles, or stop a controller on its machine, both of which must wait until they have left the quorum.
+func (c Change) newRefreshGates(spec kafka.Spec) fleet.Gates {
+	g := c.newGates()
+	a := g.Actions()
+	a.CanStop.After = []fleet.Action{fleet.OnMachine("set the bootstrap controllers", func(ctx context.Context, name string) error {
+		disk := g.Disks[name]
+		err := disk.SetBootstrapControllers(ctx, spec.BootstrapControllers(spec.BrokerNode(kafka.Broker{Machine: name, ID: g.Brokers[name]})))
+		if err == nil && c.OnEvent != nil {
+			c.OnEvent(machine.Event{Machine: name, Step: machine.Step{
+				Phase: machine.Switch, Action: machine.Change, Kind: "file", Target: disk.Config, Detail: kafka.BootstrapControllersKey,
+			}})
+		}
+		return err
+	})}
+	return fleet.WithActions(g, a)
 }
 
 // admitGates holds the health gates for a step that gives machines their declared state, and makes their
@@ -192,23 +193,23 @@ func (g admitGates) CheckRejoined(ctx context.Context, machine string) error {
 	return g.gates.CheckRejoined(ctx, machine)
 }
 
-// Admit makes the machine's declared controller a voter.
-func (g admitGates) Admit(ctx context.Context, machine string) error {
-	return g.voters.Admit(ctx, machine)
+// Actions admits each machine's controller after its restart. At the end, it also admits the controllers that started without a restart, or in an earlier run.
+func (g admitGates) Actions() fleet.Actions {
+	const admit = "add the controller to the quorum"
+	a := g.gates.Actions()
+	a.BeforeStart = g.Preparation(g.Prepare)
+	a.CanStop.After = []fleet.Action{fleet.OnMachine(textRelease, g.Release)}
+	a.Rejoined = g.Upkeep().Only(g.Declares).Then(fleet.Around{After: []fleet.Action{fleet.OnMachine(admit, g.voters.Admit)}})
+	a.Healthy.Before = []fleet.Action{fleet.OnCluster(admit, g.admitAll)}
+	return a
 }
 
-// Healthy also admits the controllers that started without a restart, or in an earlier run.
-func (g admitGates) Healthy(ctx context.Context) error {
-	if err := g.admitAll(ctx); err != nil {
-		return err
-	}
-	return g.gates.Healthy(ctx)
-}
+const textRelease = "format the new controller's directory, and remove the former controller from the quorum"
 
 func (g admitGates) admitAll(ctx context.Context) error {
 	var errs []error
 	for _, machine := range g.machines {
-		errs = append(errs, g.Admit(ctx, machine))
+		errs = append(errs, g.voters.Admit(ctx, machine))
 	}
 	return errors.Join(errs...)
 }
@@ -223,20 +224,18 @@ type restoreGates struct {
 // Healthy does not wait for the replicas of the brokers that stay down.
 func (g restoreGates) Healthy(ctx context.Context) error {
 	if g.partial {
-		return g.admitAll(ctx)
+		return nil
 	}
 	return g.admitGates.Healthy(ctx)
 }
 
-// Prepare first removes the machines' former controllers from the quorum, because a voter exits without that role.
-func (g restoreGates) Prepare(ctx context.Context, machines []string) error {
-	for _, machine := range machines {
-		release := func(ctx context.Context) error { return g.Release(ctx, machine) }
-		if err := rollout.Wait(ctx, timeout.Scaled(ctx, electionTimeout), release, nil); err != nil {
-			return err
-		}
-	}
-	return nil
+// Actions removes a machine's former controller from the quorum before the start, because a voter exits without that role.
+func (g restoreGates) Actions() fleet.Actions {
+	a := g.admitGates.Actions()
+	a.BeforeStart = []fleet.Action{fleet.OnMachine(textRelease, func(ctx context.Context, machine string) error {
+		return rollout.Wait(ctx, timeout.Scaled(ctx, electionTimeout), func(ctx context.Context) error { return g.Release(ctx, machine) }, nil)
+	})}
+	return a
 }
 
 // Joined passes immediately, because the remaining brokers of the step are down until their former controllers have stopped.

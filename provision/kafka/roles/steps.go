@@ -72,7 +72,7 @@ func (c Change) steps(v cluster.View, s quorum.State, p quorum.Plan) (steps []fl
 	if p.KeepVoters { // otherwise, they get the declared list, so that they need not restart again
 		refreshed = during
 	}
-	add(text, p.Refresh, fleet.Step{Restart: kafka.Unit, On: p.Refresh, Gates: refreshGates{c.newGates(), refreshed}})
+	add(text, p.Refresh, fleet.Step{Restart: kafka.Unit, On: p.Refresh, Gates: c.newRefreshGates(refreshed)})
 	add("rolling restart: on %s, replace the old controller with the new one, which takes over its port; "+
 		"meanwhile the quorum has one voter fewer, and if that leaves two, it tolerates no failure", p.Swap, admit(p.Swap))
 	if len(p.Retire) > 0 {

@@ -73,7 +73,7 @@ func (c Controllers) arrange(v cluster.View, pending []string) []rollout.Turn {
 	})
 }
 
-// Repair is like [Roll.Repair], but elects no partition leaders.
+// Repair calls [Roll.RepairQuorum] with a new view.
 func (c Controllers) Repair(ctx context.Context) error {
 	v, err := c.Admin.View(ctx)
 	if err != nil {
@@ -113,8 +113,11 @@ func (c Controllers) Release(ctx context.Context, machine string) error {
 	return c.Reach(ctx, v, quorum.Goal{Depart: []int32{c.Leaving[machine].ID}})
 }
 
-// CheckRejoined returns nil, because the brokers' check does not apply. Admit waits for the controller.
-func (c Controllers) CheckRejoined(context.Context, string) error { return nil }
+// CheckRejoined returns nil once the machine's controller is a caught-up voter.
+func (c Controllers) CheckRejoined(ctx context.Context, machine string) error {
+	c.Mode = FixedVoters
+	return c.Admit(ctx, machine)
+}
 
 // Admit returns nil once the machine's controller is a caught-up voter. It adds the controller to the quorum if
 // necessary.
@@ -128,17 +131,12 @@ func (c Controllers) Admit(ctx context.Context, machine string) error {
 }
 
 // Healthy returns nil once the voters are exactly the declared controllers.
-func (c Controllers) Healthy(ctx context.Context) error {
-	if err := c.SetVoters(ctx); err != nil {
-		return err
-	}
-	return c.CheckVoters(ctx)
-}
+func (c Controllers) Healthy(ctx context.Context) error { return c.CheckVoters(ctx) }
 
-// has reports whether the machine has a declared or departing controller.
-func (c Controllers) has(machine string) bool {
-	_, has := c.ID(machine)
-	return has
+// ForControllers returns the gates for the dedicated controllers of r's cluster, which listen at the given addresses. ids and
+// disks are keyed by machine.
+func (r Roll) ForControllers(addresses []string, ids map[string]int32, disks map[string]storage.Disk) Roll {
+	return Roll{Admin: r.Admin.ForControllers(addresses), Brokers: ids, Disks: disks, Peers: r.Peers, Warn: r.Warn, OnVoterChanged: r.OnVoterChanged}
 }
 
 // ControllerGates returns the health gates for a spec's dedicated controllers. It reuses the machine connections
@@ -147,20 +145,21 @@ func ControllerGates(s kafka.Spec, brokers Roll) Roll {
 	if !s.HasDedicated() {
 		s = s.At(max(s.Phase(), kafka.Copying))
 	}
-	r := Roll{Mode: ManagedVoters, Brokers: map[string]int32{}, Disks: map[string]storage.Disk{}, Peers: brokers.Peers, Formatting: brokers.Formatting, Warn: brokers.Warn, OnVoterChanged: brokers.OnVoterChanged}
-	r.Formats, r.ClusterID = map[string]storage.Format{}, nil
+	ids, disks, formats := map[string]int32{}, map[string]storage.Disk{}, map[string]storage.Format{}
 	var reached []string
 	all, port := s.DedicatedControllers()
 	for _, c := range all {
 		at := address.WithPort(c.Address, port)
-		reached, r.Brokers[c.Machine] = append(reached, at), c.ID
+		reached, ids[c.Machine] = append(reached, at), c.ID
 		if s.Release.Digest != "" { // an unknown release means that this run changes nothing
 			f := storage.NewFormat(s, s.ControllerProperties(c).String())
 			f.Voter, f.TempDir, f.StaticQuorum = fmt.Sprintf("%d@%s", c.ID, at), s.ControllerLayout().TempDir, s.StaticQuorum()
-			r.Formats[c.Machine] = f
+			formats[c.Machine] = f
 		}
-		r.Disks[c.Machine] = storage.ControllerDisk(s, brokers.Disks[c.Machine].Machine)
+		disks[c.Machine] = storage.ControllerDisk(s, brokers.Disks[c.Machine].Machine)
 	}
-	r.Admin = brokers.Admin.ForControllers(reached)
+	r := brokers.ForControllers(reached, ids, disks)
+	r.Mode, r.Formatting = ManagedVoters, brokers.Formatting
+	r.Formats, r.ClusterID = formats, nil
 	return r
 }

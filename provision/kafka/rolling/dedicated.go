@@ -11,7 +11,6 @@ import (
 
 	"github.com/cenkalti/backoff/v5"
 
-	"weir/provision/fleet"
 	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
@@ -53,11 +52,6 @@ func NewDedicated(s kafka.Spec, r Roll, leaving map[string]DepartingBroker) Dedi
 func (s Dedicated) Conditions() rollout.Conditions {
 	b, c := s.Roll.Conditions(), s.Quorum.Conditions()
 	return rollout.Conditions{Before: b.Before + "; " + c.Before, After: b.After + "; " + c.After, Healthy: b.Healthy + "; " + c.Healthy, Leaders: b.Leaders}
-}
-
-// Repair runs the repairs of both the brokers and the controllers.
-func (s Dedicated) Repair(ctx context.Context) error {
-	return errors.Join(s.Roll.Repair(ctx), s.Quorum.Repair(ctx))
 }
 
 // Order restarts the controller-only machines first, with the quorum leader last among them, and then the
@@ -112,58 +106,12 @@ func (s Dedicated) CanStop(ctx context.Context, machine string) error {
 	return s.Quorum.CanStop(ctx, machine)
 }
 
-// Release prepares the cluster for the machine's servers to stop.
-func (s Dedicated) Release(ctx context.Context, machine string) error {
-	v, err := s.Admin.View(ctx)
-	if err == nil {
-		err = s.convertQuorum(ctx, v)
-	}
-	if err == nil && s.Quorum.has(machine) {
-		err = s.Quorum.Release(ctx, machine)
-	}
-	if err != nil {
-		return err
-	}
-	return s.Prepare(ctx, []string{machine}) // the machine may restart with a different disk
-}
-
-// CheckRejoined returns nil once the machine's servers are back. It waits for the controller first, because the
-// broker may depend on it.
+// CheckRejoined checks the machine's broker, if it has one. The action that admits its controller has waited for that.
 func (s Dedicated) CheckRejoined(ctx context.Context, machine string) error {
-	if s.Quorum.has(machine) {
-		if err := fleet.IsBack(ctx, s.Quorum, machine); err != nil {
-			return err
-		}
-	}
-	if _, hasBroker := s.ID(machine); !hasBroker {
+	if !s.has(machine) {
 		return nil
 	}
 	return s.Roll.CheckRejoined(ctx, machine)
-}
-
-// Admit does nothing, because CheckRejoined has already admitted the controller, and brokers are not voters.
-func (s Dedicated) Admit(context.Context, string) error { return nil }
-
-// Joined adds new controllers to the quorum before others leave it.
-func (s Dedicated) Joined(ctx context.Context) error {
-	_ = s.Leftovers().AfterStart(ctx) // see [Roll.Finish]
-	v, err := s.Quorum.Admin.View(ctx)
-	if err != nil {
-		return err
-	}
-	if err := s.Quorum.Reach(ctx, v, s.Quorum.AdmitAll(v)); err != nil {
-		return err
-	}
-	return s.Roll.Joined(ctx)
-}
-
-// Healthy checks the quorum and then finishes the change to the brokers.
-func (s Dedicated) Healthy(ctx context.Context) error {
-	_ = s.Leftovers().AfterStart(ctx) // see [Roll.Finish]
-	if err := s.Quorum.Healthy(ctx); err != nil {
-		return err
-	}
-	return s.Finish(ctx)
 }
 
 // brokerStarts returns the starts of the machines that run a broker.

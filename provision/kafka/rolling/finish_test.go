@@ -50,7 +50,7 @@ func TestFinish_ElectsPreferredLeaderThatRejoinsLate(t *testing.T) {
 			}
 			defer admin.Close()
 			roll := Roll{Admin: admin, Brokers: map[string]int32{"a": 1, "b": 2}}
-			for err = roll.Finish(t.Context()); err != nil; err = roll.Finish(t.Context()) {
+			for err = roll.Completion().Run(t.Context(), roll.Healthy); err != nil; err = roll.Completion().Run(t.Context(), roll.Healthy) {
 				if polls--; polls < 0 { // every attempt sends at least one metadata request
 					t.Fatal(err)
 				}

@@ -16,7 +16,6 @@ import (
 	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/quorum"
 	"weir/provision/rollout"
 )
 
@@ -30,11 +29,11 @@ func (r Roll) Conditions() rollout.Conditions {
 	}
 }
 
-// BeforeFirst keeps topics writable during a rolling restart that also changes min.insync.replicas. A lower
-// value is applied to the running brokers before the first restart. A higher value is applied by Finish after
+// holdMinISR keeps topics writable during a rolling restart that also changes min.insync.replicas. A lower
+// value is applied to the running brokers before the first restart. A higher value is applied after
 // the last restart; until then, each broker's current value is pinned, because it would otherwise read the new
 // one at startup. An unresponsive broker does not block the change, which may be what repairs it.
-func (r Roll) BeforeFirst(ctx context.Context) error {
+func (r Roll) holdMinISR(ctx context.Context) error {
 	if r.RelaxTopics != nil {
 		r.RelaxTopics(ctx)
 	}
@@ -58,17 +57,6 @@ func (r Roll) BeforeFirst(ctx context.Context) error {
 		}
 	}
 	return ctx.Err()
-}
-
-// Repair adds controllers back to the quorum after their disks were replaced, including those that were
-// down when the change began. It also removes unresponsive controllers that are leaving, because they count
-// toward the majority that every broker restart requires.
-func (r Roll) Repair(ctx context.Context) error {
-	v, err := r.viewAndElect(ctx)
-	if err != nil {
-		return err
-	}
-	return r.RepairQuorum(ctx, v)
 }
 
 // CanStop returns an error unless the machine's broker can be stopped safely. An unregistered broker can be stopped
@@ -167,22 +155,6 @@ func (r Roll) CanStopController(v cluster.View, id int32) (warn, block health.Fi
 	return warn, block
 }
 
-// Release prepares the cluster for the machine's broker to stop. A departing broker is removed from the quorum.
-// For any other broker, it formats the new disk that the broker may restart with.
-func (r Roll) Release(ctx context.Context, machine string) error {
-	v, err := r.Admin.View(ctx)
-	if err != nil {
-		return err
-	}
-	if err := r.convertQuorum(ctx, v); err != nil {
-		return err
-	}
-	if !r.Declares(machine) {
-		return r.Reach(ctx, v, quorum.Goal{Depart: []int32{r.Leaving[machine].ID}})
-	}
-	return r.Prepare(ctx, []string{machine})
-}
-
 // CheckRejoined returns nil once the machine's broker is registered, is in sync for all of its partitions, and
 // responds on its own listener. Registration is not enough, because a registered broker may still be loading
 // its logs. For a departing broker, it checks that the broker is gone.
@@ -191,10 +163,10 @@ func (r Roll) CheckRejoined(ctx context.Context, machine string) error {
 	if !ok {
 		return errNoBroker(machine)
 	}
-	v, err := r.viewAndElect(ctx)
-	if err != nil {
-		return err
-	}
+	return r.check(ctx, func(v cluster.View) error { return r.evaluateRejoined(ctx, v, machine, id) })
+}
+
+func (r Roll) evaluateRejoined(ctx context.Context, v cluster.View, machine string, id int32) error {
 	if !r.Declares(machine) {
 		return r.checkGone(v, machine)
 	}
@@ -212,18 +184,6 @@ func (r Roll) CheckRejoined(ctx context.Context, machine string) error {
 		return r.losses().Explain(ctx, v, err)
 	}
 	return r.Admin.PingBroker(ctx, id)
-}
-
-// Admit adds the machine's controller to the quorum if it is not a voter with its current disk.
-func (r Roll) Admit(ctx context.Context, machine string) error {
-	if !r.Declares(machine) {
-		return nil
-	}
-	v, err := r.Admin.View(ctx)
-	if err != nil {
-		return err
-	}
-	return r.EnsureVoter(ctx, v, machine, maxRejoinLag)
 }
 
 // Prepare formats the machines' empty log directories in KRaft mode, throttles their rebuilds, and clears the
@@ -257,58 +217,26 @@ func (r Roll) PrepareJoining(ctx context.Context, cluster string, machines []str
 // Joined is the health gate after new brokers have started, while others have yet to change or leave. It checks
 // that the declared brokers are registered and all replicas are in sync.
 func (r Roll) Joined(ctx context.Context) error {
-	v, err := r.viewAndElect(ctx)
-	if err != nil {
-		return err
-	}
-	want := r.Machines()
-	for machine, l := range r.Leaving {
-		if _, registered := v.Brokers[l.ID]; registered && !l.Replaced {
-			want[l.ID] = machine
+	return r.check(ctx, func(v cluster.View) error {
+		want := r.Machines()
+		for machine, l := range r.Leaving {
+			if _, registered := v.Brokers[l.ID]; registered && !l.Replaced {
+				want[l.ID] = machine
+			}
 		}
-	}
-	return cmp.Or(r.checkElections(v.Partitions), append(v.CheckBrokers(want), v.CheckPartitions()...).Err())
+		return cmp.Or(r.checkElections(v.Partitions), append(v.CheckBrokers(want), v.CheckPartitions()...).Err())
+	})
 }
 
 // Healthy is the cluster-wide health gate. It checks that exactly the declared brokers are registered, that
 // there is a controller, and that all replicas are in sync.
 func (r Roll) Healthy(ctx context.Context) error {
-	v, err := r.viewAndElect(ctx)
-	if err != nil {
-		return err
-	}
-	return cmp.Or(r.checkElections(v.Partitions), r.losses().Explain(ctx, v, r.CheckView(v)))
+	return r.check(ctx, func(v cluster.View) error {
+		return cmp.Or(r.checkElections(v.Partitions), r.losses().Explain(ctx, v, r.CheckView(v)))
+	})
 }
 
 // CheckView is the part of Healthy that works on a given view.
 func (r Roll) CheckView(v cluster.View) error {
 	return slices.Concat(v.CheckBrokers(r.Machines()), v.CheckQuorum(r.voters()), v.CheckPartitions()).Err()
-}
-
-// Finish reconciles the voters, applies the dynamic settings and log levels, restores the preferred leaders and
-// checks that the cluster is healthy. If Finalise is set and Upgraded is not, it then raises the feature levels.
-func (r Roll) Finish(ctx context.Context) error {
-	r.TrackCatchUp(ctx)
-	_ = r.Leftovers().AfterStart(ctx)        // must not wait for a node that fails to start; Healthy reports a failure
-	if err := r.SetVoters(ctx); err != nil { // first, because some settings can be applied only to a healthy cluster
-		return err
-	}
-	if err := r.applyDynamic(ctx); err != nil {
-		return err
-	}
-	r.applyLogLevels(ctx)
-	if err := r.Admin.ElectPreferred(ctx); err != nil {
-		return err
-	}
-	if err := r.Healthy(ctx); err != nil {
-		return err
-	}
-	if err := errors.Join(r.Rebuilds.Finish(ctx), r.unregisterLeft(ctx), r.unregisterControllers(ctx)); err != nil {
-		return err
-	}
-	// Elect again for the replicas that have rejoined the ISR since the first election.
-	if err := r.electAtEnd(ctx); err != nil || !r.raises() {
-		return err
-	}
-	return r.raise(ctx)
 }

@@ -23,7 +23,7 @@ type Levels struct {
 // so that users can still downgrade afterward.
 func (r Roll) raises() bool { return r.Finalize && !r.Upgraded && r.Admin.Version().UsesKRaft() }
 
-// Raises returns the feature levels that Finish would raise.
+// Raises returns the feature levels that [Roll.Completion] would raise.
 func (r Roll) Raises(ctx context.Context) ([]kafka.Level, error) {
 	if !r.raises() {
 		return nil, nil

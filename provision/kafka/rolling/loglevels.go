@@ -92,7 +92,7 @@ func (n nodeLevels) steps() (all []machine.Step) {
 	return all
 }
 
-// LogLevelDrift lists, by machine, the log levels of running nodes that Finish would revert. It skips the given
+// LogLevelDrift lists, by machine, the log levels of running nodes that a change would revert. It skips the given
 // machines, and returns an error for each node that rejects the request.
 func (r Roll) LogLevelDrift(ctx context.Context, skipped []string) (all map[string][]machine.Difference, err error) {
 	all = map[string][]machine.Difference{}

@@ -63,11 +63,5 @@ func (r Partial) MayStart(ctx context.Context, starts []rollout.Start) ([]string
 	return r.Roll.MayStart(ctx, starts)
 }
 
-// Healthy finishes the change. It does not wait for the replicas on the skipped machines to be in sync.
-func (r Partial) Healthy(ctx context.Context) error {
-	if err := r.applyDynamic(ctx); err != nil {
-		return err
-	}
-	r.applyLogLevels(ctx)
-	return r.electAtEnd(ctx)
-}
+// Healthy returns nil, because the replicas on the skipped machines cannot be in sync.
+func (Partial) Healthy(context.Context) error { return nil }

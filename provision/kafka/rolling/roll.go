@@ -17,7 +17,10 @@ import (
 
 	"github.com/cenkalti/backoff/v5"
 
+	"weir/provision/broker"
+	"weir/provision/fleet"
 	"weir/provision/health"
+	"weir/provision/inventory"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/peers"
 	"weir/provision/kafka/rebuild"
@@ -26,8 +29,7 @@ import (
 	"weir/provision/rollout"
 )
 
-// Roll provides the [fleet.Gates] for changing brokers one at a time, or in batches. The final step of a change replaces Healthy
-// with Finish.
+// Roll provides the [fleet.Gates] for changing brokers one at a time, or in batches. [New] returns one.
 type Roll struct {
 	Admin *cluster.Admin
 	Mode  Mode
@@ -73,6 +75,20 @@ type Roll struct {
 	partial bool
 }
 
+// New returns the gates for the brokers of a cluster, as ops up and ops roll use them. They restart brokers and change no voter
+// until the caller adds a declaration, beginning with Mode. k needs only the nodes and the limits on restarts and rebuilds.
+func New(admin *cluster.Admin, k inventory.Kafka, disks map[string]storage.Disk, network peers.Network, warn func(machine string, f health.Findings)) Roll {
+	r := Roll{Admin: admin, Brokers: k.Brokers, BrokerOnly: k.BrokerOnly, Batching: Batching{Max: k.MaxConcurrentRestarts}, Disks: disks, Peers: network, Warn: warn}
+	r.Rebuilds = &rebuild.Supervisor{
+		Admin: admin, Throttle: k.RebuildThrottle, StandingRate: k.Throttles[broker.FollowerRate], Brokers: k.Brokers, Disks: disks,
+		Warn: func(machine, text string) { warn(machine, health.Findings{{Subject: "rebuild", Found: text}}) },
+	}
+	if k.Controllers != nil {
+		r.Mode, r.Controllers = FixedControllers, k.Controllers.Members
+	}
+	return r
+}
+
 // Nodes returns the brokers as storage nodes, for inspecting and formatting their metadata directories.
 func (r Roll) Nodes() storage.Nodes {
 	n := storage.Nodes{Admin: r.Admin, IDs: r.Brokers, Disks: r.Disks, Formatting: r.Formatting}
@@ -89,6 +105,12 @@ func (r Roll) ID(machine string) (int32, bool) {
 	}
 	l, ok := r.Leaving[machine]
 	return l.ID, ok
+}
+
+// has reports whether the machine has a declared or departing node.
+func (r Roll) has(machine string) bool {
+	_, has := r.ID(machine)
+	return has
 }
 
 // Declares reports whether the machine has a declared broker, and so stays in the cluster.
@@ -121,42 +143,58 @@ func errNoBroker(machine string) error {
 	return backoff.Permanent(fmt.Errorf("machine %s has no broker", machine))
 }
 
-// viewAndElect returns the cluster's state, and triggers an election for each offline partition whose last
-// known leader is back. The controller would do so itself, but up to five minutes later
-// (leader.imbalance.check.interval.seconds) and regardless of what that broker has on disk. If the broker has
-// fewer records than another replica, the error is permanent. It also steers the rebuilds, and clears the settings of
-// deleted topics if that was impossible before the brokers started.
-func (r Roll) viewAndElect(ctx context.Context) (cluster.View, error) {
+// view returns the cluster's state to a gate that waits for brokers.
+func (r Roll) view(ctx context.Context) (cluster.View, error) {
 	r.TrackCatchUp(ctx)
 	v, err := r.Admin.View(ctx)
+	if err == nil {
+		r.Rebuilds.Notice(v)
+	}
+	return v, err
+}
+
+// check evaluates a new view. If that fails while a partition waits for its last known leader, the error calls for an election.
+func (r Roll) check(ctx context.Context, evaluate func(cluster.View) error) error {
+	v, err := r.view(ctx)
 	if err != nil {
-		return v, err
+		return err
 	}
-	_ = r.Rebuilds.Steer(ctx, v) // Finish reports a rebuild that cannot be ended
-	if err := r.Leftovers().AfterStart(ctx); err != nil {
-		return v, err
+	if err = evaluate(v); err != nil && len(awaitingLastLeader(v)) > 0 {
+		return fleet.Needs(err, func(ctx context.Context) error { return r.electLastLeaders(ctx, v) })
 	}
-	waiting := v.With(func(p cluster.Partition) bool {
+	return err
+}
+
+// awaitingLastLeader returns the offline partitions whose last known leader is back.
+func awaitingLastLeader(v cluster.View) []cluster.Partition {
+	return v.With(func(p cluster.Partition) bool {
 		last, known := p.LastKnownLeader()
 		_, registered := v.Brokers[last]
 		return known && registered
 	})
+}
+
+// electLastLeaders triggers an election for each offline partition whose last known leader is back. The controller would do
+// so itself, but up to five minutes later (leader.imbalance.check.interval.seconds) and regardless of what that broker has
+// on disk. If the broker has fewer records than another replica, the error is permanent.
+func (r Roll) electLastLeaders(ctx context.Context, v cluster.View) error {
+	waiting := awaitingLastLeader(v)
 	if len(waiting) == 0 {
-		return v, nil
+		return nil
 	}
 	held, _ := r.Admin.ReplicaLogs(ctx, waiting)
 	elect := map[string][]int32{}
 	for _, p := range waiting {
 		copies := held[p.String()]
 		if err := p.CheckLastLeader(copies, r.Brokers, r.losses().Option()); err != nil {
-			return v, backoff.Permanent(err)
+			return backoff.Permanent(err)
 		}
 		if _, responded := copies[p.LastKnownELR[0]]; responded {
 			elect[p.Topic] = append(elect[p.Topic], p.ID)
 		}
 	}
 	// A preferred election never chooses an out-of-sync replica, except for the last known leader.
-	return v, r.Admin.Elect(ctx, elect)
+	return r.Admin.Elect(ctx, elect)
 }
 
 // checkElections returns a permanent error if any of the partitions needs an unclean election, because waiting cannot help.

@@ -162,7 +162,7 @@ func repeatedRates() func(name string) bool {
 	}
 }
 
-// StaleOverrides returns the dynamic settings that Finish would delete from the running brokers, by machine.
+// StaleOverrides returns the dynamic settings that [Roll.Completion] would delete from the running brokers, by machine.
 func (r Roll) StaleOverrides(ctx context.Context) (map[string][]string, error) {
 	all, repeated := map[string][]string{}, repeatedRates()
 	for _, machine := range slices.Sorted(maps.Keys(r.Brokers)) {
@@ -184,7 +184,7 @@ func (r Roll) StaleOverrides(ctx context.Context) (map[string][]string, error) {
 	return all, nil
 }
 
-// Outdated returns the dynamic settings that Finish would change on the running brokers, by machine. restarted
+// Outdated returns the dynamic settings that [Roll.Completion] would change on the running brokers, by machine. restarted
 // lists the machines whose brokers will have been restarted by then.
 func (r Roll) Outdated(ctx context.Context, restarted []string) (map[string]map[string]string, error) {
 	all, repeated := map[string]map[string]string{}, repeatedRates()

@@ -32,7 +32,7 @@ func (b Broker) Rebuilding(ctx context.Context) bool {
 func (b Broker) Resume(ctx context.Context, observers roll.Observers) error {
 	b.throttle(ctx, observers.Step)
 	return rollout.Run(ctx, rollout.Rollout{Observe: observers.Gate, Healthy: func(ctx context.Context) error {
-		if err := b.Gates.CheckRejoined(ctx, b.Machine); err != nil {
+		if err := b.Gates.InSync(ctx, b.Machine); err != nil {
 			return err
 		}
 		return b.finish(ctx)

@@ -30,9 +30,11 @@ func (b Broker) Run(ctx context.Context, p Plan, observers roll.Observers) error
 			return []rollout.Turn{{Machine: b.Machine}}, nil
 		},
 		// The gate of ops roll also waits for reassignments, which cannot finish while their target is full.
-		Before:  b.Gates.Roll.CanStop,
-		Switch:  func(ctx context.Context, _ string) error { return b.replace(ctx, p, observers.Step) },
-		After:   roll.FailFast(b.Gates, b.Session, b.disk().Unit).CheckRejoined,
+		Before: b.Gates.Roll.CanStop,
+		Switch: func(ctx context.Context, _ string) error { return b.replace(ctx, p, observers.Step) },
+		After: func(ctx context.Context, name string) error {
+			return roll.FailFast(ctx, b.Session, name, b.disk().Unit, b.Gates.InSync(ctx, name))
+		},
 		Healthy: b.finish,
 		Observe: observers.Gate,
 	})

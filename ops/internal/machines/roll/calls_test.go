@@ -56,7 +56,7 @@ func fakeBrokers(t *testing.T, fake *kafkatest.Fake) (*connection.Session, *Brok
 }
 
 // The golden files show which requests and scripts each check consists of. A line that disappears from them is a
-// check that no longer runs.
+// check that no longer runs. Only the actions that a plan describes may change anything.
 func TestGates_Calls(t *testing.T) {
 	for _, c := range []struct {
 		name    string
@@ -78,6 +78,9 @@ func TestGates_Calls(t *testing.T) {
 			for _, part := range p.Parts {
 				c.cluster.Section(part.Component)
 				c.cluster.Restart(t.Context(), part.guard, part.pending()...)
+			}
+			if changes := c.cluster.Unplanned(); len(changes) > 0 {
+				t.Errorf("got changes outside of the described actions: %q", changes)
 			}
 			golden.Compare(t, "calls/"+c.name, c.cluster.String())
 		})

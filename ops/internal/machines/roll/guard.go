@@ -8,7 +8,7 @@ import (
 	"github.com/cenkalti/backoff/v5"
 
 	"weir/ops/internal/connection"
-	"weir/provision/broker"
+	"weir/provision/address"
 	"weir/provision/fleet"
 	"weir/provision/health"
 	"weir/provision/hint"
@@ -16,6 +16,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/procedure"
 	"weir/provision/kafka/rolling"
+	"weir/provision/kafka/storage"
 	"weir/provision/remote"
 	"weir/provision/rollout"
 	"weir/provision/zookeeper"
@@ -39,14 +40,23 @@ func NewBrokers(s *connection.Session, allowUnderReplicated bool, warn func(mach
 	if err != nil {
 		return nil, err
 	}
-	gates := rolling.Roll{Admin: admin, Brokers: k.Brokers, BrokerOnly: k.BrokerOnly, AllowUnderReplicated: allowUnderReplicated, Warn: warn, Disks: s.BrokerDisks(), Peers: s.Peers()}
-	gates.Batching.Max = k.MaxConcurrentRestarts
-	gates.Rebuilds = gates.SuperviseRebuilds(k.RebuildThrottle)
-	gates.Rebuilds.StandingRate = k.Throttles[broker.FollowerRate]
-	if k.Controllers != nil {
-		gates.Mode, gates.Controllers = rolling.FixedControllers, k.Controllers.Members
-	}
+	gates := rolling.New(admin, *k, s.BrokerDisks(), s.Peers(), warn)
+	gates.AllowUnderReplicated = allowUnderReplicated
 	return &Brokers{gates, s}, nil
+}
+
+// controllers returns the gates for the dedicated controllers, which the cluster must have.
+func (b *Brokers) controllers() rolling.Controllers {
+	s, k := b.session, b.session.Cluster.Kafka.Controllers
+	var addresses []string
+	disks := map[string]storage.Disk{}
+	for _, m := range s.Cluster.Machines {
+		if k.Has(m.Name) {
+			addresses = append(addresses, address.WithPort(m.Address, k.Port))
+			disks[m.Name] = storage.Disk{Machine: s.On(m.Name), Dir: k.DataDir, Config: k.ConfigFile}
+		}
+	}
+	return rolling.NewControllers(b.ForControllers(addresses, k.Members, disks))
 }
 
 // pacing returns the healthy period and the hooks that the last update has applied.
@@ -97,11 +107,20 @@ func (b *Brokers) Settled(ctx context.Context) error {
 	return b.CheckVoterSet(ctx)
 }
 
-// Healthy runs a preferred leader election and returns nil once every partition is led by its preferred leader.
-func (b *Brokers) Healthy(ctx context.Context) error {
-	if err := b.Finish(ctx); err != nil {
-		return err
-	}
+// Actions completes the restart like any change, and then waits until every partition is led by its preferred leader.
+func (b *Brokers) Actions() fleet.Actions {
+	a := b.Roll.Actions()
+	a.Healthy = b.Completion()
+	a.Healthy.After = append(a.Healthy.After, fleet.OnCluster("", b.checkPreferred))
+	return a
+}
+
+// InSync returns nil once the machine's broker is back in sync. Unlike [fleet.IsBack], it does not wait for its controller.
+func (b *Brokers) InSync(ctx context.Context, machine string) error {
+	return b.Upkeep().Run(ctx, func(ctx context.Context) error { return b.CheckRejoined(ctx, machine) })
+}
+
+func (b *Brokers) checkPreferred(ctx context.Context) error {
 	v, err := b.Admin.View(ctx)
 	if err != nil {
 		return err
@@ -125,33 +144,13 @@ func Members(s *connection.Session) zookeeper.Ensemble {
 	return e
 }
 
-// failFast stops waiting as soon as a restarted server has failed for good. Otherwise, the gate would report only
-// that the server is missing until it timed out.
-type failFast struct {
-	fleet.Restarter
-	session *connection.Session
-	unit    string
-}
-
-// FailFast returns gates that fail as soon as the restarted unit has failed for good.
-func FailFast(g fleet.Restarter, s *connection.Session, unit string) fleet.Restarter {
-	return failFast{g, s, unit}
-}
-
-func (f failFast) CheckRejoined(ctx context.Context, machine string) error {
-	return f.diagnose(ctx, machine, f.Restarter.CheckRejoined(ctx, machine))
-}
-
-func (f failFast) Admit(ctx context.Context, machine string) error {
-	return f.diagnose(ctx, machine, f.Restarter.Admit(ctx, machine))
-}
-
-// diagnose replaces a gate's error with a permanent one if the machine's server has failed.
-func (f failFast) diagnose(ctx context.Context, machine string, gateErr error) error {
+// FailFast replaces a gate's error with a permanent one if the machine's restarted unit has failed for good. Otherwise, the gate
+// would report only that the server is missing until it timed out.
+func FailFast(ctx context.Context, s *connection.Session, machine, unit string, gateErr error) error {
 	if gateErr == nil {
 		return nil
 	}
-	if p, err := Inspect(ctx, f.session, machine, f.unit); err == nil && p.FailureReason() != "" {
+	if p, err := Inspect(ctx, s, machine, unit); err == nil && p.FailureReason() != "" {
 		return backoff.Permanent(fmt.Errorf("the server failed to start: %s", p.FailureReason()))
 	}
 	return gateErr

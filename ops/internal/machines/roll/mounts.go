@@ -34,9 +34,11 @@ type mountGuard struct {
 	session *connection.Session
 }
 
-func (g mountGuard) Release(ctx context.Context, machine string) error {
-	if err := checkMounts(ctx, g.session, machine); err != nil {
-		return backoff.Permanent(err)
+func (g mountGuard) Actions() fleet.Actions {
+	a := g.Restarter.Actions()
+	check := func(ctx context.Context, machines []string) error {
+		return backoff.Permanent(checkMounts(ctx, g.session, machines...))
 	}
-	return g.Restarter.Release(ctx, machine)
+	a.CanStop.After = append([]fleet.Action{{Do: check}}, a.CanStop.After...)
+	return a
 }

@@ -81,8 +81,6 @@ type reboots struct {
 	chosen  []string
 	// servers holds the gates of each component, with the brokers last.
 	servers []componentGuard
-
-	fleet.NoHandover // CanStop and CheckRejoined include each component's handover
 }
 
 // componentGuard is a component's guard and the machines that run its servers.
@@ -91,6 +89,8 @@ type componentGuard struct {
 	component string
 	machines  []string
 }
+
+func (s componentGuard) runsOn(machine string) bool { return slices.Contains(s.machines, machine) }
 
 func guardReboots(s *connection.Session, brokers *Brokers, chosen []string) reboots {
 	r := reboots{session: s, chosen: chosen}
@@ -114,8 +114,8 @@ func guardReboots(s *connection.Session, brokers *Brokers, chosen []string) rebo
 		add(ZooKeeper, Members(s), members(s, ZooKeeper)...)
 	}
 	if brokers != nil {
-		if controllers, separate := s.Controllers(brokers.Admin); separate {
-			add(Controllers, controllers, members(s, Controllers)...)
+		if c.Kafka.Controllers != nil {
+			add(Controllers, brokers.controllers(), members(s, Controllers)...)
 		}
 		rebooting := *brokers
 		rebooting.Batching.Excluded = unbatchedReboots(c)
@@ -148,7 +148,7 @@ func jumpsThrough(h remote.Host, m inventory.Machine) bool {
 
 // on returns the components that have a server on the machine.
 func (r reboots) on(machine string) []componentGuard {
-	return slices.DeleteFunc(slices.Clone(r.servers), func(s componentGuard) bool { return !slices.Contains(s.machines, machine) })
+	return slices.DeleteFunc(slices.Clone(r.servers), func(s componentGuard) bool { return !s.runsOn(machine) })
 }
 
 // Conditions combines the gate descriptions of all components.
@@ -169,14 +169,17 @@ func (r reboots) Conditions() rollout.Conditions {
 	}
 }
 
-// RestoreLeaders restores the partitions' leaders.
-func (r reboots) RestoreLeaders(ctx context.Context, stopping []string) error {
+// Actions combines the actions of all components. Each applies to the machines that run its servers.
+func (r reboots) Actions() (all fleet.Actions) {
 	for _, s := range r.servers {
-		if s.Conditions().Leaders != "" {
-			return s.RestoreLeaders(ctx, stopping)
+		a := s.Actions()
+		all.CanStop, all.Rejoined = all.CanStop.Then(a.CanStop.Only(s.runsOn)), all.Rejoined.Then(a.Rejoined.Only(s.runsOn))
+		all.Healthy = all.Healthy.Then(a.Healthy)
+		if a.RestoreLeaders != nil {
+			all.RestoreLeaders = a.RestoreLeaders
 		}
 	}
-	return nil
+	return all
 }
 
 // Order follows the brokers' order and batches, because the position of the controller matters most. Machines without a
@@ -215,7 +218,7 @@ func (r reboots) Order(ctx context.Context, pending []string) ([]rollout.Turn, e
 // CanStop returns nil once the cluster can tolerate stopping all servers on the machine.
 func (r reboots) CanStop(ctx context.Context, machine string) error {
 	for _, s := range r.on(machine) {
-		if err := fleet.MayStop(ctx, s, machine); err != nil {
+		if err := s.CanStop(ctx, machine); err != nil {
 			return err
 		}
 	}
@@ -228,7 +231,7 @@ func (r reboots) CheckRejoined(ctx context.Context, machine string) error {
 		return err
 	}
 	for _, s := range r.on(machine) {
-		if err := fleet.IsBack(ctx, s, machine); err != nil {
+		if err := s.CheckRejoined(ctx, machine); err != nil {
 			return err
 		}
 	}

@@ -207,8 +207,7 @@ func Prepare(ctx context.Context, s *connection.Session, brokers *Brokers, o Opt
 		case Kafka:
 			part.Unit, part.guard = s.Cluster.Kafka.Unit, brokers
 		case Controllers:
-			gates, _ := s.Controllers(brokers.Admin)
-			part.Unit, part.guard = s.Cluster.Kafka.Controllers.Unit, gates
+			part.Unit, part.guard = s.Cluster.Kafka.Controllers.Unit, brokers.controllers()
 		case ZooKeeper:
 			part.Unit, part.guard = s.Cluster.ZooKeeper.Unit, Members(s)
 		default:
@@ -217,10 +216,7 @@ func Prepare(ctx context.Context, s *connection.Session, brokers *Brokers, o Opt
 			part.guard = group.Guard(s)
 		}
 		part.began.Unit = part.Unit
-		if part.Unit != "" {
-			part.guard = failFast{part.guard, s, part.Unit}
-		}
-		part.Gates = part.guard.Conditions()
+		part.Gates = fleet.Describe(part.guard, false)
 		hasBrokers := brokers != nil && (component == Kafka || component == Machines)
 		if hasBrokers {
 			part.MaxConcurrentRestarts, part.pacing = brokers.Batching.Max, pacing(s.Cluster, o)
@@ -356,6 +352,10 @@ func Run(ctx context.Context, f *fleet.Fleet, s *connection.Session, p Plan, o O
 		}
 		if part.Component == Machines {
 			r.Reboots = &fleet.Reboots{Since: part.began.Began, Unreachable: part.unreachable, Start: starter(s)}
+		} else {
+			r.Diagnose = func(ctx context.Context, machine string, err error) error {
+				return FailFast(ctx, s, machine, part.Unit, err)
+			}
 		}
 		if err := f.Restart(ctx, hosts, r); err != nil {
 			return fmt.Errorf("rolling restart of %s: %w", part.Component, err)

@@ -187,7 +187,7 @@ func TestWrite_Golden(t *testing.T) {
 	p := Plan{Cluster: "demo", Resumes: "20260102T030405Z-aaaa", Warnings: []string{"machine d: no route: its lock is not held meanwhile"}, Parts: []Part{{
 		Component: Kafka, Unit: "weir-kafka.service", Done: []string{"a"},
 		Order: []rollout.Turn{{Machine: "b"}, {Machine: "c", Why: "its broker is the controller"}},
-		Gates: rollout.Conditions{Before: "x holds", After: "y holds", Healthy: "z holds"}, Hindrance: errors.New("replicas are being moved: t-0").Error(),
+		Gates: rollout.Conditions{Before: "x holds", After: "y holds", Healthy: "z holds", BeforeActions: "do v", FinalActions: "do w"}, Hindrance: errors.New("replicas are being moved: t-0").Error(),
 	}, {Component: ZooKeeper, Unit: "weir-zookeeper.service", Done: []string{"a", "b", "c"}, Gates: rollout.Conditions{Healthy: "q holds"}}}}
 	if err := Write(&out, p, table.Style{}); err != nil {
 		t.Fatal(err)

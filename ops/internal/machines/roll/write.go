@@ -55,10 +55,7 @@ func (p Part) write(out *strings.Builder, style table.Style) {
 	}
 	gates := p.Gates
 	if len(p.Order) == 0 {
-		gates = rollout.Conditions{Healthy: gates.Healthy, AfterHook: gates.AfterHook} // an interrupted run may have omitted the hook
-	}
-	if p.Component == Kafka {
-		gates.Healthy += "; elect preferred leaders"
+		gates = rollout.Conditions{Healthy: gates.Healthy, FinalActions: gates.FinalActions, AfterHook: gates.AfterHook} // an interrupted run may have omitted the hook
 	}
 	for _, line := range gates.Lines(table.Clean) {
 		fmt.Fprintf(out, "  %s\n", line)

@@ -147,9 +147,9 @@ func (p Plan) checkRejoined(ctx context.Context, s *connection.Session, gates *r
 		switch {
 		case ch.broker == nil:
 		case slices.Contains(ch.start, ch.broker.Unit):
-			errs = append(errs, roll.FailFast(gates, s, ch.broker.Unit).CheckRejoined(ctx, ch.Name))
+			errs = append(errs, roll.FailFast(ctx, s, ch.Name, ch.broker.Unit, gates.InSync(ctx, ch.Name)))
 		default:
-			errs = append(errs, gates.CheckRejoined(ctx, ch.Name))
+			errs = append(errs, gates.InSync(ctx, ch.Name))
 		}
 	}
 	if i := slices.IndexFunc(errs, permanent); i >= 0 {
