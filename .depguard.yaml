@@ -11,15 +11,15 @@ provision:
     weir/testenv: provision accesses machines only through SSH
     github.com/pulumi: provision must work without the Pulumi engine
 wire:
-  files: ["**/provision/wire/**"]
+  files: ["**/provision/kafka/client/rawrequest/**"]
   listMode: lax
   deny:
-    weir/: jobs import provision/wire, so it must not depend on any other weir package
+    weir/: jobs import provision/kafka/client/rawrequest, so it must not depend on any other weir package
 jobs:
   files: ["**/jobs/**"]
   listMode: lax
-  # provision/wire is the one package that jobs share with the deployment code.
-  allow: [weir/provision/wire$, weir/testenv/golden, weir/testenv/child]
+  # provision/kafka/client/rawrequest is the one package that jobs share with the deployment code.
+  allow: [weir/provision/kafka/client/rawrequest$, weir/testenv/golden, weir/testenv/child]
   deny:
     weir/infra: jobs run on the cluster and must not depend on the deployment code
     weir/ops: jobs run on the cluster and must not depend on the deployment code
@@ -29,9 +29,9 @@ jobs:
 testenv:
   files: ["**/testenv/*.go", "!$test"]
   listMode: lax
-  allow: [weir/provision/hint$]
+  allow: [weir/provision/message/hint$]
   deny:
-    weir/: testenv only creates machines; only its tests may import weir packages other than provision/hint
+    weir/: testenv only creates machines; only its tests may import weir packages other than provision/message/hint
 days:
   files: ["**/testenv/days/**"]
   listMode: lax

@@ -53,7 +53,7 @@ help: ## list the targets
 	@sed -n 's/^\([a-z0-9]*\):.*## /\1\t/p' Makefile | expand -t 10
 
 # ops is also the Pulumi provider, which Pulumi looks up as pulumi-resource-weir.
-programs: LDFLAGS_VERSION = $(patsubst %, -X weir/provision/programs.Version=%,$(shell .ci/tools/package/version.sh))
+programs: LDFLAGS_VERSION = $(patsubst %, -X weir/provision/workstation/programs.Version=%,$(shell .ci/tools/package/version.sh))
 programs:
 	$(BUILD) -o bin/ ./ops
 	@ln -sf ops bin/pulumi-resource-weir
@@ -111,7 +111,7 @@ check: shellcheck ## run the linters: formatting, vet, staticcheck, ShellCheck a
 SHELLCHECK := PATH="$(CURDIR)/bin:$$PATH" shellcheck --severity=warning --exclude=SC1007
 SCRIPTS     = $(shell find .ci infra jobs ops provision testenv -name '*.sh' ! -path '*/testdata/*' ! -path '*/node_modules/*')
 IN_BASH     = $(shell grep -l '^.!/.*bash' $(SCRIPTS))
-INSTALLED  := provision/kafka/bin/% provision/raftcert/report.sh
+INSTALLED  := provision/kafka/bin/% provision/kafka/security/raftcert/report.sh
 # The golden files cover the scripts that Go assembles. Those have constant lists, unused definitions, and calls to omitted functions.
 ASSEMBLED   = $(shell find ops provision -name '*.sh.golden')
 shellcheck: ## check the shell scripts
@@ -123,9 +123,9 @@ shellcheck: ## check the shell scripts
 
 # The concurrent packages, slowest first. A race build recompiles every dependency, so packages that import Pulumi,
 # gRPC, Docker or Pebble are omitted.
-RACE := $(addprefix ./provision/,remote machine fleet rollout parallel timeout kafka/cluster kafka/registry kafka/receipt/probe) \
+RACE := $(addprefix ./provision/,remote machine fleet fleet/rollout remote/parallel remote/timeout kafka/cluster kafka/client/registry kafka/procedure/receipt/probe) \
   $(addprefix ./jobs/,producer producer/internal/send fetch internal/exporter backup/writer) \
-  $(addprefix ./ops/internal/,connection inspect/verify inspect/status)
+  $(addprefix ./ops/internal/,opsconn inspect/verify inspect/status)
 
 race: SETUP := --race
 race: setup ## run the unit tests of the concurrent packages with the race detector

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"weir/provision/configdef"
 	"weir/provision/kafka"
+	"weir/provision/kafka/configdef"
 	"weir/testenv/golden"
 )
 

@@ -18,14 +18,14 @@ import (
 	"weir/ops/internal/root"
 	"weir/ops/internal/stacks/client"
 	"weir/ops/internal/topics/topic"
-	"weir/provision/broker"
+	"weir/provision/fleet/rollout"
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/kafkatest"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
-	"weir/provision/rollout"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 // clientPassword needs escapes in a JAAS string, and SASLprep would change its last character. All passwords start with secretMark.
@@ -59,7 +59,7 @@ func TestClientConfig_WithJVM(t *testing.T) {
 	f.addUser(t, "tuner", access.ACL{Resource: access.Topic, Name: "team.a", Operation: "AlterConfigs"}, access.ACL{Resource: access.Topic, Name: "team.", Prefix: true, Operation: access.Describe})
 	f.addUser(t, "admin", access.ACL{Resource: access.Cluster, Name: "kafka-cluster", Operation: "All"}, access.ACL{Resource: access.Topic, Name: "team.b", Operation: access.Describe})
 	t.Run("password without SASLprep", func(t *testing.T) { // through sarama, as for jobs and ops doctor
-		check(t, f.Admin.Access().LogIn(t.Context(), f.Passwords, broker.Login{User: "shop", Password: clientPassword, Mechanism: access.SCRAM512, Authority: f.CA}))
+		check(t, f.Admin.Access().LogIn(t.Context(), f.Passwords, adminapi.Login{User: "shop", Password: clientPassword, Mechanism: access.SCRAM512, Authority: f.CA}))
 	})
 	t.Run("formats", f.testFormats)
 	t.Run("commands", f.testCommands)

@@ -34,7 +34,7 @@ import (
 	"weir/ops/internal/machines/exec"
 	"weir/ops/internal/machines/logs"
 	"weir/ops/internal/machines/maintenance"
-	"weir/ops/internal/machines/roll"
+	"weir/ops/internal/machines/rollcmd"
 	"weir/ops/internal/root"
 	"weir/ops/internal/stacks/validate"
 	"weir/ops/internal/topics/config"
@@ -46,7 +46,7 @@ import (
 	"weir/ops/internal/up/plan"
 	"weir/provision/connect/mirror"
 	"weir/provision/inventory"
-	"weir/provision/kafka/transaction"
+	"weir/provision/kafka/data/transaction"
 	"weir/provision/preflight"
 	"weir/testenv/golden"
 )
@@ -64,7 +64,7 @@ func TestJSONReferenceIsUpToDate(t *testing.T) {
 		{"ops validate -o json", validate.Document{}},
 		{"ops preview -o json", plan.Document{}}, {"ops stack inventory", inventory.Cluster{}}, {"ops runs -o json (array)", runs.Detail{}.Run}, {"ops runs show RUN -o json", runs.Detail{}},
 		{"ops status -o json", status.Status{}}, {"ops verify -o json", report.Report{}},
-		{"ops roll --dry-run -o json", roll.Plan{}}, {"ops exec -o json (array)", exec.Outcome{}}, {"ops logs -o json (one object per line)", logs.Entry{}},
+		{"ops roll --dry-run -o json", rollcmd.Plan{}}, {"ops exec -o json (array)", exec.Outcome{}}, {"ops logs -o json (one object per line)", logs.Entry{}},
 		{"ops job logs NAME -o json (one object per line)", logs.Entry{}},
 		{"ops maintenance enable MACHINE -o json", maintenance.Document{}}, {"ops maintenance disable MACHINE -o json", maintenance.Document{}},
 		{"ops doctor -o json", doctor.Report{}}, {"ops bench -o json", bench.Result{}},

@@ -18,7 +18,7 @@ import (
 	"weir/ops/internal/drive"
 	"weir/ops/internal/root"
 	"weir/ops/internal/subnet"
-	"weir/provision/programs"
+	"weir/provision/workstation/programs"
 )
 
 func main() {

@@ -13,7 +13,7 @@ import (
 
 	"weir/ops/internal/root"
 	"weir/ops/internal/subnet"
-	"weir/provision/programs"
+	"weir/provision/workstation/programs"
 )
 
 func TestMain(m *testing.M) {

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"weir/provision/programs"
+	"weir/provision/workstation/programs"
 )
 
 func TestProvider_ExitsWithEngine(t *testing.T) {

@@ -18,7 +18,7 @@ import (
 
 	"weir/ops/internal/app"
 	"weir/ops/internal/root"
-	"weir/provision/kafka/remedy"
+	"weir/provision/kafka/procedure/remedy"
 )
 
 // quoted matches an ops command between backticks, the form that messages use. The match also ends at a formatting
@@ -102,7 +102,7 @@ func TestMessages_DoNotHardcodePathOrHintPrefix(t *testing.T) {
 		if strings.Contains(text, "bin/ops") && !strings.HasPrefix(place, "../ops/internal/root/render.go:") {
 			t.Errorf("%s: %q contains bin/ops; write the command as `ops ...`", place, text)
 		}
-		if hintLine.MatchString(text) && !strings.HasPrefix(place, "../provision/hint/") {
+		if hintLine.MatchString(text) && !strings.HasPrefix(place, "../provision/message/hint/") {
 			t.Errorf("%s: %q contains a hint line; use hint.Wrap or hint.Line", place, text)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 	tclog "github.com/testcontainers/testcontainers-go/log"
 
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 )
 
 // ErrNoEngine is returned if the Docker engine is unreachable.

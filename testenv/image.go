@@ -21,7 +21,7 @@ import (
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/client"
 
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 )
 
 //go:embed image

@@ -16,7 +16,7 @@ import (
 	"github.com/google/renameio/v2"
 	"golang.org/x/crypto/ssh"
 
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 )
 
 // File names in a keys directory. The private keys are the source of truth. All other files are regenerated

@@ -11,7 +11,7 @@ import (
 	"github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
 
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 )
 
 // ensureNetwork creates the stack's network or reuses the existing one. The caller must hold the stack lock,

@@ -3,7 +3,7 @@ package provider
 import (
 	"weir/infra/provider/internal/lifecycle"
 	"weir/infra/provider/internal/recorder"
-	"weir/provision/kafka/admins"
+	"weir/provision/kafka/client/adminpool"
 )
 
 // BrokerRef holds a broker's client address, and the SSH connection to tunnel through if that address is not
@@ -21,9 +21,9 @@ type BrokerRef struct {
 	Properties *string `pulumi:"properties,optional"`
 }
 
-func brokersAt(refs ...BrokerRef) (all []admins.Broker) {
+func brokersAt(refs ...BrokerRef) (all []adminpool.Broker) {
 	for _, b := range refs {
-		all = append(all, admins.Broker{Address: b.Address, Host: b.Connection.Host(b.Machine), Properties: value(b.Properties)})
+		all = append(all, adminpool.Broker{Address: b.Address, Host: b.Connection.Host(b.Machine), Properties: value(b.Properties)})
 	}
 	return all
 }

@@ -9,7 +9,7 @@ import (
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
-	"weir/provision/certificate"
+	"weir/provision/kafka/security/certificate"
 	"weir/provision/remote/remotetest"
 )
 

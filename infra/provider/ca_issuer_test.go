@@ -10,7 +10,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
 	"weir/infra/provider/internal/lifecycle"
-	"weir/provision/certificate"
+	"weir/provision/kafka/security/certificate"
 	"weir/provision/remote/remotetest"
 )
 

@@ -14,8 +14,8 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
 	"weir/infra/provider/internal/lifecycle"
-	"weir/provision/certificate"
 	"weir/provision/fleet"
+	"weir/provision/kafka/security/certificate"
 	"weir/provision/release"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"

@@ -1,7 +1,7 @@
 package provider
 
 import (
-	"weir/provision/certificate"
+	"weir/provision/kafka/security/certificate"
 )
 
 // Certificate is a PEM-encoded certificate and its private key.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"weir/provision/certificate"
+	"weir/provision/kafka/security/certificate"
 
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 )

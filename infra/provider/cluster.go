@@ -10,7 +10,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 	pulumiprovider "github.com/pulumi/pulumi/sdk/v3/go/pulumi/provider"
 
-	"weir/infra/internal/cluster"
+	"weir/infra/internal/clusterresource"
 	shared "weir/provision/component"
 )
 
@@ -28,7 +28,7 @@ func (e *Env) construct(ctx context.Context, req p.ConstructRequest) (p.Construc
 	slices.Sort(req.Dependencies)
 	req.Dependencies, req.Inputs = slices.Compact(req.Dependencies), property.Map{}
 	return p.ProgramConstruct(ctx, req, func(ctx *pulumi.Context, _, name string, _ pulumiprovider.ConstructInputs, opts pulumi.ResourceOption) (*pulumiprovider.ConstructResult, error) {
-		c, err := cluster.New(ctx, e.Project, name, inputs, &e.clusters, pulumi.Composite(opts, aliases))
+		c, err := clusterresource.New(ctx, e.Project, name, inputs, &e.clusters, pulumi.Composite(opts, aliases))
 		if err != nil {
 			return nil, formatted(err)
 		}

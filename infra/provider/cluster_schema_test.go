@@ -9,7 +9,7 @@ import (
 
 	pschema "github.com/pulumi/pulumi/pkg/v3/codegen/schema"
 
-	"weir/infra/internal/cluster"
+	"weir/infra/internal/clusterresource"
 	"weir/infra/internal/config"
 	shared "weir/provision/component"
 )
@@ -27,25 +27,25 @@ func addCluster(t *testing.T, pkg *pschema.PackageSpec) {
 	inputs := s.object(reflect.TypeFor[config.Config]())
 	inputs.Properties["name"] = pschema.PropertySpec{TypeSpec: stringType, Description: "Identifies the cluster that owns the machines. " +
 		"A machine that belongs to another cluster is rejected. Defaults to the names of the resource and the stack, joined by a hyphen."}
-	inputs.Properties[cluster.SecretsKey] = pschema.PropertySpec{
+	inputs.Properties[clusterresource.SecretsKey] = pschema.PropertySpec{
 		TypeSpec: pschema.TypeSpec{Type: "object", AdditionalProperties: &stringType}, // as a secret, the SDKs would make it one output, which is unknown if any value is
 		Description: "The cluster's secrets, with the same keys as a stack's secrets, such as `" + strings.Join(config.SecretKeys(), "`, `") +
 			"`, `password.USER` and `kafka.SETTING`. A key that is not listed here is looked up in the stack's config, under `weir:KEY`.",
 	}
-	pkg.Types[shared.ClusterType+"Machine"].Properties[cluster.InstanceIDKey] = pschema.PropertySpec{TypeSpec: stringType, Description: "The ID of the " +
+	pkg.Types[shared.ClusterType+"Machine"].Properties[clusterresource.InstanceIDKey] = pschema.PropertySpec{TypeSpec: stringType, Description: "The ID of the " +
 		"virtual machine. A new ID means that the machine was replaced. If omitted, only a new address does, and a replacement that keeps its address is not detected."}
-	pkg.Types[shared.ClusterType+"SSH"].Properties[cluster.TrustKey] = pschema.PropertySpec{TypeSpec: booleanType, Description: "Pins the host key that " +
+	pkg.Types[shared.ClusterType+"SSH"].Properties[clusterresource.TrustKey] = pschema.PropertySpec{TypeSpec: booleanType, Description: "Pins the host key that " +
 		"a new machine presents on the first connection, if no key is known for it. The fingerprint is printed as a warning. All later connections verify it."}
 	pkg.Resources[shared.ClusterType] = pschema.ResourceSpec{
 		IsComponent: true, InputProperties: inputs.Properties, RequiredInputs: inputs.Required,
 		ObjectTypeSpec: pschema.ObjectTypeSpec{
 			Description: "Cluster is a whole cluster, with the same settings as `weir:cluster` in a stack file. Addresses, keys and IDs can be outputs of other resources.",
-			Required:    []string{cluster.BootstrapOutput, cluster.InventoryOutput, cluster.UsersOutput},
+			Required:    []string{clusterresource.BootstrapOutput, clusterresource.InventoryOutput, clusterresource.UsersOutput},
 			Properties: map[string]pschema.PropertySpec{
-				cluster.BootstrapOutput: {TypeSpec: stringType, Description: "The value of bootstrap.servers for clients. In a secured cluster, it names the listener for passwords."},
-				cluster.CAOutput:        {TypeSpec: stringType, Description: "The PEM-encoded CA certificate that clients use to verify the brokers. It is absent without TLS."},
-				cluster.InventoryOutput: {TypeSpec: stringType, Description: "The inventory in JSON, as `ops stack inventory` prints it. It is a secret if it contains SSH secrets."},
-				cluster.UsersOutput: {
+				clusterresource.BootstrapOutput: {TypeSpec: stringType, Description: "The value of bootstrap.servers for clients. In a secured cluster, it names the listener for passwords."},
+				clusterresource.CAOutput:        {TypeSpec: stringType, Description: "The PEM-encoded CA certificate that clients use to verify the brokers. It is absent without TLS."},
+				clusterresource.InventoryOutput: {TypeSpec: stringType, Description: "The inventory in JSON, as `ops stack inventory` prints it. It is a secret if it contains SSH secrets."},
+				clusterresource.UsersOutput: {
 					TypeSpec: pschema.TypeSpec{Type: "object", AdditionalProperties: &pschema.TypeSpec{Ref: "#/types/weir:index:UserLogin"}}, Secret: true,
 					Description: "The credentials of the users that authenticate with a password, keyed by username.",
 				},

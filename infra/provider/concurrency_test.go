@@ -12,7 +12,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
 	"weir/provision/kafka/kafkatest"
-	"weir/provision/parallel"
+	"weir/provision/remote/parallel"
 )
 
 func TestConcurrencyLimit_ExemptsOnlyBatchedTopics(t *testing.T) {

@@ -9,16 +9,16 @@ import (
 
 	"weir/infra/internal/carry"
 	"weir/infra/provider/internal/lifecycle"
-	"weir/provision/address"
-	"weir/provision/certificate"
 	"weir/provision/connect"
 	"weir/provision/connect/rest"
-	"weir/provision/departure"
-	"weir/provision/jvm"
-	"weir/provision/kafka/admins"
-	"weir/provision/plugin"
+	"weir/provision/fleet/departure"
+	"weir/provision/kafka/client/adminpool"
+	"weir/provision/kafka/security/certificate"
+	"weir/provision/machine/jvm"
 	"weir/provision/release"
-	"weir/provision/timeout"
+	"weir/provision/release/plugin"
+	"weir/provision/remote/address"
+	"weir/provision/remote/timeout"
 )
 
 // Connect is a cluster of Kafka Connect workers. A change restarts them one at a time, and waits for their tasks.
@@ -92,7 +92,7 @@ type ConnectState struct {
 func (e *Env) certifyConnect(ctx context.Context, c, was *ConnectArgs) error {
 	previousCA, previous := convert(was.Authority, Certificate.pair), was.Spec().Certificates
 	if previousCA == nil {
-		readCtx, cancel := timeout.Limit(ctx, admins.DescribeTimeout)
+		readCtx, cancel := timeout.Limit(ctx, adminpool.DescribeTimeout)
 		defer cancel()
 		previousCA, previous = connect.InstalledCertificates(readCtx, c.Spec(), e.connectClient(c.Workers, c.Port).Workers())
 	}

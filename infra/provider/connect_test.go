@@ -10,10 +10,10 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
 	"weir/infra/provider/internal/lifecycle"
-	"weir/provision/broker"
-	"weir/provision/broker/login"
 	"weir/provision/connect"
 	"weir/provision/fleet"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/client/login"
 	"weir/provision/remote"
 )
 
@@ -61,7 +61,7 @@ func TestConnectors_FollowWorkersLoginInSameRun(t *testing.T) {
 	inputs["mirrors"] = list(property.New(object{"name": text("old"), "topics": list(text("orders")), "from": property.New(object{"bootstrap": text("10.0.0.5:9092")})}))
 	applied := checkedBy(t, server, "Connectors", inputs, property.Map{}).Inputs
 	workers := func(mechanism string) *ConnectArgs {
-		identity, err := login.Identity{Password: broker.Login{Mechanism: mechanism, User: "broker", Password: "x"}}.PEM("10.0.0.1")
+		identity, err := login.Identity{Password: adminapi.Login{Mechanism: mechanism, User: "broker", Password: "x"}}.PEM("10.0.0.1")
 		if err != nil {
 			t.Fatal(err)
 		}

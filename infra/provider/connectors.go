@@ -22,17 +22,17 @@ import (
 	"weir/provision/connect/deploy"
 	"weir/provision/connect/mirror"
 	"weir/provision/connect/rest"
-	"weir/provision/departure"
 	"weir/provision/fleet"
-	"weir/provision/hint"
+	"weir/provision/fleet/departure"
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
-	"weir/provision/kafka/admins"
+	"weir/provision/kafka/client/adminpool"
 	"weir/provision/kafka/cluster"
 	"weir/provision/machine"
+	"weir/provision/message/hint"
 	"weir/provision/problem"
-	"weir/provision/runlog"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
+	"weir/provision/workstation/runlog"
 )
 
 // Connectors is a set of Kafka Connect connectors and mirrors, with their secrets and ACLs. A worker validates all
@@ -247,7 +247,7 @@ func (c Connectors) plan(ctx context.Context, a ConnectorsArgs) (deploy.Deployme
 	if err != nil {
 		return d, nil, err
 	}
-	ctx, cancel := timeout.LimitTo(ctx, 4*admins.DescribeTimeout, "the workers and brokers did not respond within")
+	ctx, cancel := timeout.LimitTo(ctx, 4*adminpool.DescribeTimeout, "the workers and brokers did not respond within")
 	defer cancel()
 	plan, err := d.Plan(ctx)
 	return d, plan, err
@@ -291,7 +291,7 @@ func (c Connectors) cleanReplaced(ctx context.Context, previous ConnectorsArgs, 
 	for _, old := range replacedWorkers(previous.Workers, current) {
 		host := old.Connection.Host(old.Machine)
 		recorder.From(ctx).RedactHost(host)
-		readCtx, cancel := timeout.Limit(ctx, admins.DescribeTimeout)
+		readCtx, cancel := timeout.Limit(ctx, adminpool.DescribeTimeout)
 		files, err := connector.ReadFiles(readCtx, c.env.Fleet.Pool.On(host))
 		cancel()
 		if err == nil && files.Orphaned(previous.Name) { // the old address may still lead to a current worker

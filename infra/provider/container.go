@@ -19,10 +19,10 @@ import (
 	"weir/infra/provider/internal/lifecycle"
 	"weir/infra/provider/internal/recorder"
 	"weir/provision/fleet"
-	"weir/provision/hint"
 	"weir/provision/machine"
+	"weir/provision/message/hint"
 	"weir/provision/release"
-	"weir/provision/runlog"
+	"weir/provision/workstation/runlog"
 	"weir/testenv"
 )
 

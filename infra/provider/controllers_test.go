@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"weir/provision/kafka"
-	"weir/provision/kafka/policy"
+	"weir/provision/kafka/procedure/policy"
 )
 
 // withControllers returns the arguments for one broker and a set of dedicated controllers. ids maps machine

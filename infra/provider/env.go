@@ -8,10 +8,10 @@ import (
 
 	"weir/infra/provider/internal/lifecycle"
 	"weir/infra/provider/internal/recorder"
-	"weir/provision/certificate"
 	"weir/provision/fleet"
-	"weir/provision/kafka/admins"
-	"weir/provision/kafka/expiry"
+	"weir/provision/kafka/client/adminpool"
+	"weir/provision/kafka/data/expiry"
+	"weir/provision/kafka/security/certificate"
 	"weir/provision/release"
 	"weir/provision/remote"
 )
@@ -26,7 +26,7 @@ type Env struct {
 	Runs *Runs
 	Options
 
-	admins           admins.Cache
+	admins           adminpool.Cache
 	containers       containers
 	newPartitions    partitionLimit
 	plannedRetention expiry.Planned
@@ -99,8 +99,8 @@ func (e *Env) root() string {
 }
 
 // clients returns the source of the clusters' admin clients.
-func (e *Env) clients() admins.Clients {
-	return admins.Clients{Fleet: e.Fleet, Direct: e.dialer(), Cache: &e.admins}
+func (e *Env) clients() adminpool.Clients {
+	return adminpool.Clients{Fleet: e.Fleet, Direct: e.dialer(), Cache: &e.admins}
 }
 
 // machines returns the machines in Hosts, without connecting to them.

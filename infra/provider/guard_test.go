@@ -6,10 +6,10 @@ import (
 
 	"weir/provision/fleet"
 	"weir/provision/hdfs"
-	"weir/provision/kafka/encryption"
-	"weir/provision/kafka/migration"
-	"weir/provision/kafka/policy"
-	"weir/provision/kafka/rolling"
+	"weir/provision/kafka/procedure/encryption"
+	"weir/provision/kafka/procedure/migration"
+	"weir/provision/kafka/procedure/policy"
+	"weir/provision/kafka/procedure/restartgate"
 	"weir/provision/spark"
 	"weir/provision/zookeeper"
 )
@@ -19,8 +19,8 @@ import (
 func TestGuard_IncludesAllComponentChecks(t *testing.T) {
 	defaults := reflect.TypeFor[fleet.Defaults]().PkgPath()
 	for _, guard := range []fleet.Gates{
-		zookeeper.Ensemble{}, hdfs.FileSystem{}, spark.Workers{}, spark.Restarts{}, rolling.Roll{}, rolling.Partial{}, rolling.Dedicated{},
-		policy.Combined(migration.Migration{}, encryption.Encryption{}), policy.Dedicated(rolling.Dedicated{}, encryption.Encryption{}),
+		zookeeper.Ensemble{}, hdfs.FileSystem{}, spark.Workers{}, spark.Restarts{}, restartgate.Roll{}, restartgate.Partial{}, restartgate.Dedicated{},
+		policy.Combined(migration.Migration{}, encryption.Encryption{}), policy.Dedicated(restartgate.Dedicated{}, encryption.Encryption{}),
 	} {
 		isDefault := map[string]bool{}
 		for field := range reflect.TypeOf(guard).Fields() {

@@ -4,10 +4,10 @@ import (
 	"context"
 
 	"weir/infra/provider/internal/lifecycle"
-	"weir/provision/departure"
+	"weir/provision/fleet/departure"
 	"weir/provision/hdfs"
-	"weir/provision/jvm"
-	"weir/provision/layout"
+	"weir/provision/machine/jvm"
+	"weir/provision/machine/layout"
 )
 
 // Hdfs is an HDFS cluster. A change restarts its servers one machine at a time, with the NameNode last.

@@ -5,7 +5,7 @@ import (
 
 	p "github.com/pulumi/pulumi-go-provider"
 
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 )
 
 // withHintsLast formats the provider's errors with [hint.Message]. The engine receives only an error's text, in

@@ -9,7 +9,7 @@ import (
 
 	p "github.com/pulumi/pulumi-go-provider"
 
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 )
 
 // repeatedHint returns an error whose text has one hint twice, followed by more text, and the expected message.

@@ -15,9 +15,9 @@ import (
 	"weir/infra/internal/unknown"
 	"weir/infra/provider/internal/lifecycle"
 	"weir/infra/provider/internal/recorder"
-	"weir/provision/departure"
+	"weir/provision/fleet/departure"
 	"weir/provision/host"
-	"weir/provision/parallel"
+	"weir/provision/remote/parallel"
 )
 
 // Instances tracks which virtual machine is behind each machine name of a Cluster resource, which declares it. It

@@ -9,9 +9,9 @@ import (
 
 	"weir/infra/internal/carry"
 	"weir/infra/provider/internal/lifecycle"
-	"weir/provision/broker/login"
 	"weir/provision/job"
-	"weir/provision/properties"
+	"weir/provision/kafka/client/login"
+	"weir/provision/machine/properties"
 )
 
 // Job is a static binary that runs on a machine as a systemd service.

@@ -7,16 +7,16 @@ import (
 
 	"weir/infra/provider/internal/recorder"
 	"weir/provision/fleet"
-	"weir/provision/kafka/rolling"
+	"weir/provision/kafka/procedure/restartgate"
 	"weir/provision/machine"
 )
 
 func (k *KafkaArgs) pacing(ctx context.Context, env *Env) fleet.Pacing {
-	brokers := map[string]rolling.PacedBroker{}
+	brokers := map[string]restartgate.PacedBroker{}
 	for _, b := range k.Brokers {
-		brokers[b.Machine] = rolling.PacedBroker{ID: int32(b.ID), Address: b.Address, Host: b.Connection.Host(b.Machine)}
+		brokers[b.Machine] = restartgate.PacedBroker{ID: int32(b.ID), Address: b.Address, Host: b.Connection.Host(b.Machine)}
 	}
-	return rolling.Pacing{
+	return restartgate.Pacing{
 		MinHealthySeconds: value(k.MinHealthySeconds), HookTimeoutSeconds: value(k.HookTimeoutSeconds),
 		BeforeRestart: value(k.BeforeRestart), AfterRestart: value(k.AfterRestart), Stack: recorder.From(ctx).Stack(), Dir: env.Project,
 	}.For(brokers)

@@ -7,9 +7,9 @@ import (
 	"github.com/pulumi/pulumi-go-provider/infer"
 
 	"weir/infra/provider/internal/recorder"
-	"weir/provision/certificate"
 	"weir/provision/kafka"
-	"weir/provision/kafka/pki"
+	"weir/provision/kafka/security/certificate"
+	"weir/provision/kafka/security/pki"
 )
 
 // KafkaTLS configures the TLS listeners and the CA that signs their certificates.

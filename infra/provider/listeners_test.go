@@ -7,7 +7,7 @@ import (
 
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
-	"weir/provision/certificate"
+	"weir/provision/kafka/security/certificate"
 )
 
 func (s *caStack) advertise(pattern string) {

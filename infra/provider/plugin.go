@@ -4,8 +4,8 @@ import (
 	"weir/infra/internal/carry"
 	"weir/infra/provider/internal/lifecycle"
 	"weir/provision/kafka"
-	"weir/provision/plugin"
 	"weir/provision/release"
+	"weir/provision/release/plugin"
 )
 
 // Plugin is a set of third-party JARs, which are installed in their own directory of the release.

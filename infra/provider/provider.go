@@ -29,14 +29,14 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/types/known/emptypb"
 
-	"weir/provision/certificate"
 	"weir/provision/fleet"
-	"weir/provision/journal"
-	"weir/provision/kafka/expiry"
+	"weir/provision/kafka/data/expiry"
+	"weir/provision/kafka/security/certificate"
+	"weir/provision/machine/journal"
 	"weir/provision/release"
 	"weir/provision/remote"
-	"weir/provision/runlog"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
+	"weir/provision/workstation/runlog"
 )
 
 // Name is the name of the provider and the Pulumi package of its resources.

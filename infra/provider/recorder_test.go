@@ -16,7 +16,7 @@ import (
 	"weir/provision/fleet"
 	"weir/provision/machine"
 	"weir/provision/remote/remotetest"
-	"weir/provision/runlog"
+	"weir/provision/workstation/runlog"
 )
 
 // connectionTo returns the connection properties for a test SSH server, which gives read-only access to the

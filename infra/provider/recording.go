@@ -12,7 +12,7 @@ import (
 
 	"weir/infra/provider/internal/recorder"
 	"weir/provision/machine"
-	"weir/provision/systemd"
+	"weir/provision/machine/systemd"
 )
 
 // newRuns returns a Runs for the given options. Run logs are only created if the project has a .weir directory,

@@ -11,11 +11,11 @@ import (
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
-	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/machine"
-	"weir/provision/phrase"
-	"weir/provision/programs"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
+	"weir/provision/workstation/programs"
 )
 
 // Repair restricts an update whose program declares the last applied configuration. Such an update advances no paused

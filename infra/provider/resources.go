@@ -11,7 +11,7 @@ import (
 )
 
 // descriptor describes one of the provider's resource types. A test checks that the descriptors match the
-// resources in package provision/catalog.
+// resources in package provision/component/catalog.
 type descriptor struct {
 	// kind is the last part of the type's token.
 	kind  string

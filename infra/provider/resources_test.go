@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"weir/provision/catalog"
+	"weir/provision/component/catalog"
 )
 
 func TestDescriptors_MatchCatalog(t *testing.T) {
@@ -22,6 +22,6 @@ func TestDescriptors_MatchCatalog(t *testing.T) {
 	slices.Sort(got)
 	slices.Sort(want)
 	if !slices.Equal(got, want) {
-		t.Errorf("the provider has the resources %q, but provision/catalog lists %q", got, want)
+		t.Errorf("the provider has the resources %q, but provision/component/catalog lists %q", got, want)
 	}
 }

@@ -5,11 +5,11 @@ import (
 
 	"weir/infra/internal/carry"
 	"weir/infra/provider/internal/lifecycle"
-	"weir/provision/jvm"
+	"weir/provision/inventory/nodeid"
 	"weir/provision/kafka"
-	"weir/provision/layout"
 	"weir/provision/machine"
-	"weir/provision/nodeid"
+	"weir/provision/machine/jvm"
+	"weir/provision/machine/layout"
 	"weir/provision/release"
 )
 

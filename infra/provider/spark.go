@@ -6,9 +6,9 @@ import (
 
 	"weir/infra/internal/carry"
 	"weir/infra/provider/internal/lifecycle"
-	"weir/provision/departure"
+	"weir/provision/fleet/departure"
 	"weir/provision/job"
-	"weir/provision/jvm"
+	"weir/provision/machine/jvm"
 	"weir/provision/release"
 	"weir/provision/remote"
 	"weir/provision/spark"

@@ -6,7 +6,7 @@ import (
 
 	p "github.com/pulumi/pulumi-go-provider"
 
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 func TestWithTimeoutFactor_AppliesToEveryRequest(t *testing.T) {

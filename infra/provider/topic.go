@@ -14,19 +14,19 @@ import (
 	"weir/infra/provider/internal/lifecycle"
 	"weir/infra/provider/internal/recorder"
 	"weir/provision/fleet"
-	"weir/provision/hint"
 	"weir/provision/kafka"
-	"weir/provision/kafka/admins"
+	"weir/provision/kafka/client/adminpool"
+	"weir/provision/kafka/client/registry"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/expiry"
-	"weir/provision/kafka/internaltopic"
+	"weir/provision/kafka/data/expiry"
+	"weir/provision/kafka/data/internaltopic"
+	"weir/provision/kafka/data/topics"
 	"weir/provision/kafka/procedure"
-	"weir/provision/kafka/registry"
-	"weir/provision/kafka/topics"
 	"weir/provision/machine"
+	"weir/provision/message/hint"
 	"weir/provision/problem"
 	"weir/provision/remote"
-	"weir/provision/runlog"
+	"weir/provision/workstation/runlog"
 )
 
 // Topic is a Kafka topic. Deleting the resource deletes the topic and its messages only if deleteData was
@@ -208,7 +208,7 @@ func (t Topic) Read(ctx context.Context, req infer.ReadRequest[TopicArgs, TopicS
 	if err != nil {
 		return infer.ReadResponse[TopicArgs, TopicState]{}, err
 	}
-	describeCtx, cancel := admins.LimitDescribe(ctx)
+	describeCtx, cancel := adminpool.LimitDescribe(ctx)
 	defer cancel()
 	current, err := admin.Describe(describeCtx, a.Name)
 	switch {
@@ -307,7 +307,7 @@ func (t Topic) describe(ctx context.Context, a TopicArgs) (kafka.Topic, error) {
 	if err != nil {
 		return kafka.Topic{}, err
 	}
-	describeCtx, cancel := admins.LimitDescribe(ctx)
+	describeCtx, cancel := adminpool.LimitDescribe(ctx)
 	defer cancel()
 	return admin.Describe(describeCtx, a.Name)
 }

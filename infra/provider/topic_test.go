@@ -14,7 +14,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
 	"weir/provision/fleet"
-	"weir/provision/kafka/expiry"
+	"weir/provision/kafka/data/expiry"
 	"weir/provision/kafka/kafkatest"
 	"weir/provision/remote"
 )

@@ -12,13 +12,13 @@ import (
 
 	"weir/infra/provider/internal/lifecycle"
 	"weir/infra/provider/internal/recorder"
-	"weir/provision/broker"
-	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
-	"weir/provision/kafka/admins"
-	"weir/provision/kafka/users"
-	"weir/provision/runlog"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/client/adminpool"
+	"weir/provision/kafka/security/users"
+	"weir/provision/message/hint"
+	"weir/provision/workstation/runlog"
 )
 
 // User is a user of a secured cluster, with its password and ACLs. Manually added ACLs are kept until the user
@@ -181,7 +181,7 @@ func (u User) declared(ctx context.Context, a UserArgs) users.User {
 func (u User) connected(ctx context.Context, a UserArgs) (user users.User, err error) {
 	user = u.declared(ctx, a)
 	version, brokers := kafka.VersionOrDefault(valueOr(a.KafkaVersion, kafka.DefaultVersion)), brokersAt(a.Brokers...)
-	user.Client = broker.Access{Client: "weir", Version: version.Protocol, Negotiates: version.Negotiates, Dialer: u.env.clients().Dialer(brokers), Answer: admins.DescribeTimeout}
+	user.Client = adminapi.Access{Client: "weir", Version: version.Protocol, Negotiates: version.Negotiates, Dialer: u.env.clients().Dialer(brokers), Answer: adminpool.DescribeTimeout}
 	user.Admin, err = u.env.clients().Admin(version.In(kafka.KRaft), brokers, nil, "")
 	return user, err
 }
@@ -237,7 +237,7 @@ func (u User) Read(ctx context.Context, req infer.ReadRequest[UserArgs, UserStat
 	if err != nil {
 		return infer.ReadResponse[UserArgs, UserState]{}, err
 	}
-	describeCtx, cancel := admins.LimitDescribe(ctx)
+	describeCtx, cancel := adminpool.LimitDescribe(ctx)
 	defer cancel()
 	current, err := user.Admin.User(describeCtx, a.Name)
 	switch {
@@ -329,7 +329,7 @@ func (u User) describe(ctx context.Context, a UserArgs) (user users.User, curren
 	if user, err = u.connected(ctx, a); err != nil {
 		return user, current, err
 	}
-	describeCtx, cancel := admins.LimitDescribe(ctx)
+	describeCtx, cancel := adminpool.LimitDescribe(ctx)
 	defer cancel()
 	current, err = user.Admin.User(describeCtx, a.Name)
 	return user, current, err

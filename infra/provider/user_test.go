@@ -14,10 +14,10 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
 	"weir/infra/provider/internal/lifecycle"
-	"weir/provision/broker"
-	"weir/provision/broker/brokertest"
 	"weir/provision/fleet"
 	"weir/provision/kafka/access"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/client/brokertest"
 	"weir/provision/kafka/kafkatest"
 	"weir/provision/remote"
 )
@@ -55,8 +55,8 @@ func (u *userFixture) read() infer.ReadResponse[UserArgs, UserState] {
 // canAuthenticate reports whether the broker accepts the given credentials.
 func (u *userFixture) canAuthenticate(l *UserLogin) bool {
 	u.t.Helper()
-	err := u.b.Admin.Access().LogIn(u.t.Context(), u.b.Passwords, broker.Login{User: u.args.Name, Password: l.Password, Mechanism: l.Mechanism, Authority: u.b.CA})
-	if err != nil && !errors.Is(err, broker.ErrWrongPassword) {
+	err := u.b.Admin.Access().LogIn(u.t.Context(), u.b.Passwords, adminapi.Login{User: u.args.Name, Password: l.Password, Mechanism: l.Mechanism, Authority: u.b.CA})
+	if err != nil && !errors.Is(err, adminapi.ErrWrongPassword) {
 		u.t.Fatal(err)
 	}
 	return err == nil

@@ -5,7 +5,7 @@ import (
 
 	"weir/infra/internal/carry"
 	"weir/infra/provider/internal/lifecycle"
-	"weir/provision/departure"
+	"weir/provision/fleet/departure"
 	"weir/provision/zookeeper"
 )
 

@@ -14,7 +14,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi/internals"
 	"gopkg.in/yaml.v3"
 
-	"weir/infra/internal/cluster"
+	"weir/infra/internal/clusterresource"
 	"weir/infra/internal/unknown"
 	"weir/infra/stack"
 )
@@ -86,7 +86,7 @@ func construct(t *testing.T, inputs string, config map[string]string) (*clusterR
 		if err := ctx.RegisterResource("cloud:index:VM", "vm", nil, vm); err != nil {
 			return err
 		}
-		c, err := cluster.New(ctx, "/project", "events", resource.FromResourcePropertyValue(values).AsMap(), &owners, pulumi.DependsOn([]pulumi.Resource{vm}))
+		c, err := clusterresource.New(ctx, "/project", "events", resource.FromResourcePropertyValue(values).AsMap(), &owners, pulumi.DependsOn([]pulumi.Resource{vm}))
 		if err != nil {
 			return err
 		}
@@ -188,7 +188,7 @@ users: {shop: {write: [orders]}}`, nil)
 			t.Errorf("%s: %s is %v, want %s", c[0], c[1], v, c[2])
 		}
 	}
-	for _, name := range []string{cluster.BootstrapOutput, cluster.InventoryOutput} {
+	for _, name := range []string{clusterresource.BootstrapOutput, clusterresource.InventoryOutput} {
 		if r.outputs[name].Known {
 			t.Errorf("the output %s is %v, want it to be unknown", name, r.outputs[name].Value)
 		}
@@ -225,7 +225,7 @@ func TestCluster_KeepsSecretsSecret(t *testing.T) {
 			t.Errorf("%s is %v, want the secret %q", path, v, want)
 		}
 	}
-	for _, name := range []string{cluster.InventoryOutput, cluster.UsersOutput} {
+	for _, name := range []string{clusterresource.InventoryOutput, clusterresource.UsersOutput} {
 		if o := r.outputs[name]; !o.Known || !o.Secret {
 			t.Errorf("the output %s is %+v, want a known secret", name, o)
 		}

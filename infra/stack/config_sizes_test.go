@@ -8,7 +8,7 @@ import (
 	"weir/infra/stack"
 	"weir/infra/stack/stacktest"
 	"weir/provision/kafka"
-	"weir/provision/systemd"
+	"weir/provision/machine/systemd"
 )
 
 // In each case, released has spellings that earlier releases accepted, whose meaning must not change.

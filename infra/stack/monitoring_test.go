@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"weir/infra/stack"
-	"weir/provision/catalog"
+	"weir/provision/component/catalog"
 	"weir/provision/inventory"
 )
 

@@ -15,7 +15,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
 	"weir/provision/preflight"
-	"weir/provision/secretref"
+	"weir/provision/workstation/secretref"
 	"weir/testenv/golden"
 )
 

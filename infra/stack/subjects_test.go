@@ -18,8 +18,8 @@ import (
 
 	"weir/infra/provider"
 	"weir/infra/stack"
-	"weir/provision/certificate"
 	"weir/provision/fleet"
+	"weir/provision/kafka/security/certificate"
 	"weir/provision/machine"
 	"weir/provision/release"
 	"weir/provision/remote"

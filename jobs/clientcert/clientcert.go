@@ -15,7 +15,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/wire"
+	"weir/provision/kafka/client/rawrequest"
 )
 
 // Topic is compacted and has one partition. The key of a record is the serial number of a certificate.
@@ -61,12 +61,12 @@ func (r Record) Message() (*sarama.ProducerMessage, error) {
 func Read(leader *sarama.Broker) ([]Record, error) {
 	latest, next := map[string]Record{}, int64(0)
 	for range maxFetches {
-		block, err := wire.Fetch{Version: fetchVersion, Topic: Topic, Offset: next, MaxBytes: fetchBytes}.From(leader)
+		block, err := rawrequest.Fetch{Version: fetchVersion, Topic: Topic, Offset: next, MaxBytes: fetchBytes}.From(leader)
 		if err != nil {
 			return nil, fmt.Errorf("read topic %s: %w", Topic, err)
 		}
 		from := next
-		next, _ = wire.Walk(block, from, func(_ int64, _ *sarama.RecordBatch, message *sarama.Record) bool {
+		next, _ = rawrequest.Walk(block, from, func(_ int64, _ *sarama.RecordBatch, message *sarama.Record) bool {
 			collect(message, latest)
 			return true
 		})

@@ -7,15 +7,15 @@ import (
 	"github.com/IBM/sarama"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"weir/jobs/cluster"
-	"weir/provision/wire"
+	"weir/jobs/kafkaclient"
+	"weir/provision/kafka/client/rawrequest"
 )
 
 // conn is a broker connection used only for Fetch requests. sarama's request types lack the fields needed to
 // skip empty batches and to detect log truncation.
 type conn struct {
-	*cluster.Connection
-	client  *wire.Client
+	*kafkaclient.Connection
+	client  *rawrequest.Client
 	version int16 // Fetch version, or 0 for brokers older than 0.10
 	timeout time.Duration
 	stop    func() bool
@@ -23,18 +23,18 @@ type conn struct {
 
 // dial connects to the broker at address. Canceling ctx makes I/O on the connection fail immediately.
 func dial(ctx context.Context, address string, config *sarama.Config) (*conn, error) {
-	connection, err := cluster.Dial(address, config)
+	connection, err := kafkaclient.Dial(address, config)
 	if err != nil {
 		return nil, err
 	}
 	version := int16(0)
-	if !cluster.IsLegacy(config) {
+	if !kafkaclient.IsLegacy(config) {
 		if version, err = connection.HighestVersion(fetchKey, oldestFetch, newestFetch); err != nil {
 			_ = connection.Close() // nothing has been written that could be lost
 			return nil, err
 		}
 	}
-	c := &conn{Connection: connection, client: wire.NewClient(connection, config.ClientID, maxResponse), version: version, timeout: config.Net.ReadTimeout}
+	c := &conn{Connection: connection, client: rawrequest.NewClient(connection, config.ClientID, maxResponse), version: version, timeout: config.Net.ReadTimeout}
 	c.stop = context.AfterFunc(ctx, func() { _ = c.SetDeadline(time.Unix(1, 0)) })
 	return c, nil
 }

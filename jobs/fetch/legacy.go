@@ -5,13 +5,13 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/wire"
+	"weir/provision/kafka/client/rawrequest"
 )
 
 // fetchOld fetches from a broker older than 0.10 through sarama, whose message set decoding is adequate for the
 // volume of such a cluster.
 func (c *conn) fetchOld(r request) (response, error) {
-	block, err := wire.Fetch{Topic: r.topic, ID: r.partition, Offset: r.offset, MaxBytes: r.maxBytes, MaxWait: maxWait}.From(c.Broker)
+	block, err := rawrequest.Fetch{Topic: r.topic, ID: r.partition, Offset: r.offset, MaxBytes: r.maxBytes, MaxWait: maxWait}.From(c.Broker)
 	if err != nil {
 		return response{}, err
 	}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/jobs/cluster"
+	"weir/jobs/kafkaclient"
 )
 
 const (
@@ -251,7 +251,7 @@ func (r *Reader) recover(ctx context.Context, err error) error {
 		r.lastLogged = err.Error()
 		r.log.Warn("fetch failed, retrying", "offset", r.pos.Next, "error", err)
 	}
-	if cluster.Pause(ctx, r.failures) != nil {
+	if kafkaclient.Pause(ctx, r.failures) != nil {
 		return ctx.Err()
 	}
 	if err := r.client.RefreshMetadata(r.pos.Topic); err != nil {

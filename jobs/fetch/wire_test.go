@@ -15,8 +15,8 @@ import (
 	"github.com/IBM/sarama"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"weir/jobs/cluster"
-	"weir/provision/wire"
+	"weir/jobs/kafkaclient"
+	"weir/provision/kafka/client/rawrequest"
 )
 
 // noDeadline is a connection that only accepts deadlines.
@@ -27,7 +27,7 @@ func (noDeadline) SetDeadline(time.Time) error { return nil }
 // replay fetches r from a broker that responds with frame. It also returns the bytes that were sent.
 func replay(r request, version int16, frame []byte) (got response, sent []byte, err error) {
 	var out bytes.Buffer
-	c := conn{Connection: &cluster.Connection{Conn: noDeadline{}}, version: version, client: wire.NewClient(struct {
+	c := conn{Connection: &kafkaclient.Connection{Conn: noDeadline{}}, version: version, client: rawrequest.NewClient(struct {
 		io.Reader
 		io.Writer
 	}{bytes.NewReader(sizePrefixed(frame)), &out}, "id", maxResponse)}

@@ -16,7 +16,7 @@ import (
 	"github.com/IBM/sarama"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"weir/provision/wire"
+	"weir/provision/kafka/client/rawrequest"
 )
 
 // Cluster holds a snapshot of a cluster's metadata, and the means to connect to its brokers, which must run Kafka 0.11 or later.
@@ -33,14 +33,14 @@ type Cluster struct {
 }
 
 // PartitionsOf returns the partitions of a topic in order, or nil if the metadata does not have the topic.
-func (c Cluster) PartitionsOf(topic string) (all []wire.Partition) {
-	for p := (wire.Partition{Topic: topic}); c.has(p); p.ID++ {
+func (c Cluster) PartitionsOf(topic string) (all []rawrequest.Partition) {
+	for p := (rawrequest.Partition{Topic: topic}); c.has(p); p.ID++ {
 		all = append(all, p)
 	}
 	return all
 }
 
-func (c Cluster) has(p wire.Partition) bool { return p.ID < c.Topics[p.Topic] }
+func (c Cluster) has(p rawrequest.Partition) bool { return p.ID < c.Topics[p.Topic] }
 
 // maxResponseBytes allows for a batch of groups with about 30,000 committed offsets each.
 const maxResponseBytes = 64 << 20
@@ -48,7 +48,7 @@ const maxResponseBytes = 64 << 20
 // conn is a connection to one broker.
 type conn struct {
 	net.Conn
-	client  *wire.Client
+	client  *rawrequest.Client
 	timeout time.Duration
 	// versions has the newest version of each request that the broker supports.
 	versions map[int16]int16
@@ -66,7 +66,7 @@ func (c Cluster) withConn(ctx context.Context, id int32, f func(*conn) error) er
 	}
 	defer raw.Close()
 	defer context.AfterFunc(ctx, func() { _ = raw.Close() })()
-	b := &conn{raw, wire.NewClient(raw, c.ClientID, maxResponseBytes), c.Timeout, map[int16]int16{kmsg.ApiVersions.Int16(): 0}}
+	b := &conn{raw, rawrequest.NewClient(raw, c.ClientID, maxResponseBytes), c.Timeout, map[int16]int16{kmsg.ApiVersions.Int16(): 0}}
 	supported, err := call[*kmsg.ApiVersionsResponse](b, kmsg.NewPtrApiVersionsRequest(), 0)
 	if err == nil {
 		for _, k := range supported.ApiKeys {

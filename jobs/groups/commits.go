@@ -8,7 +8,7 @@ import (
 	"github.com/IBM/sarama"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"weir/provision/wire"
+	"weir/provision/kafka/client/rawrequest"
 )
 
 // batchedOffsetFetch is the first version of OffsetFetch that accepts several groups (KIP-709, Kafka 3.0).
@@ -77,7 +77,7 @@ func shareOffsets(b *conn, groups batch) error {
 }
 
 func (g *Group) addCommit(topic string, id int32, code int16, offset, lag int64) {
-	switch p, err := (wire.Partition{Topic: topic, ID: id}), ErrorOf(code); {
+	switch p, err := (rawrequest.Partition{Topic: topic, ID: id}), ErrorOf(code); {
 	case errors.Is(err, sarama.ErrUnknownTopicOrPartition): // the topic was deleted
 	case err != nil:
 		g.Err = cmp.Or(g.Err, fmt.Errorf("partition %s: %w", p, err))

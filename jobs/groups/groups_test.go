@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"weir/provision/wire"
+	"weir/provision/kafka/client/rawrequest"
 )
 
 func TestLag_CountsOnlyRetainedRecords(t *testing.T) {
@@ -23,8 +23,8 @@ func TestLag_CountsOnlyRetainedRecords(t *testing.T) {
 		{"a share group with records acknowledged out of order", 10, 3, 0, 1000, 3, 0, nil},
 		{"a share group behind the start", 10, 990, 900, 1000, 100, 890, nil},
 	} {
-		p := newPartition(wire.Partition{}, c.committed, c.shareLag)
-		p.setLog(wire.Log{Earliest: c.earliest, Stable: c.earliest, Latest: c.end})
+		p := newPartition(rawrequest.Partition{}, c.committed, c.shareLag)
+		p.setLog(rawrequest.Log{Earliest: c.earliest, Stable: c.earliest, Latest: c.end})
 		if p.Lag != c.lag || p.Expired != c.expired || p.Err != c.err {
 			t.Errorf("%s: got lag %d, expired %d, %v; want %d, %d, %v", c.name, p.Lag, p.Expired, p.Err, c.lag, c.expired, c.err)
 		}
@@ -44,7 +44,7 @@ func TestComplete_ListsConsumedPartitions(t *testing.T) {
 		{"a member that has left b", []Member{onA}, "a-0 at -1, a-1 at -1 for m, b-0 at 5 unsubscribed"},
 		{"another member with an unknown subscription", []Member{onA, newMember("n", "", "", nil)}, "a-0 at -1, a-1 at -1 for m, b-0 at 5, b-1 at -1"},
 	} {
-		g := Group{Members: test.members, Partitions: []Partition{newPartition(wire.Partition{Topic: "b"}, 5, Unknown)}}
+		g := Group{Members: test.members, Partitions: []Partition{newPartition(rawrequest.Partition{Topic: "b"}, 5, Unknown)}}
 		c.complete(&g)
 		var got []string
 		for _, p := range g.Partitions {

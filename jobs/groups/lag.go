@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"errors"
 
-	"weir/provision/wire"
+	"weir/provision/kafka/client/rawrequest"
 )
 
 // Unknown is the value of an offset or a lag that does not exist or could not be read.
@@ -18,8 +18,8 @@ var (
 
 // Partition is a group's position in one partition.
 type Partition struct {
-	wire.Partition
-	wire.Log
+	rawrequest.Partition
+	rawrequest.Log
 	// Committed is the committed offset, or the start offset of a share group.
 	Committed int64
 	// Lag is the number of retained offsets that the group has yet to consume, up to the high watermark. Without a committed
@@ -38,14 +38,14 @@ type Partition struct {
 	shareLag int64
 }
 
-func newPartition(p wire.Partition, committed, shareLag int64) Partition {
-	return Partition{Partition: p, Log: wire.Log{Earliest: Unknown, Stable: Unknown, Latest: Unknown}, Committed: committed, Lag: Unknown, shareLag: shareLag}
+func newPartition(p rawrequest.Partition, committed, shareLag int64) Partition {
+	return Partition{Partition: p, Log: rawrequest.Log{Earliest: Unknown, Stable: Unknown, Latest: Unknown}, Committed: committed, Lag: Unknown, shareLag: shareLag}
 }
 
 // Position returns the first retained offset that the group has not consumed.
 func (p Partition) Position() int64 { return max(p.Committed, p.Earliest) }
 
-func (p *Partition) setLog(log wire.Log) {
+func (p *Partition) setLog(log rawrequest.Log) {
 	if p.Log = log; p.Committed > p.Latest {
 		p.Err = ErrBeyondEnd
 		return
@@ -61,7 +61,7 @@ func (p *Partition) setLog(log wire.Log) {
 
 // AddLag sets the Log, Lag, Expired and Err of the groups' partitions. The offsets must have been read after the groups, or a
 // committed offset could be beyond the end. A partition that is in neither map no longer exists.
-func AddLag(all []Group, logs map[wire.Partition]wire.Log, failed map[wire.Partition]error) {
+func AddLag(all []Group, logs map[rawrequest.Partition]rawrequest.Log, failed map[rawrequest.Partition]error) {
 	for _, g := range all {
 		for i := range g.Partitions {
 			p := &g.Partitions[i]

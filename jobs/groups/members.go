@@ -6,14 +6,14 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"weir/provision/wire"
+	"weir/provision/kafka/client/rawrequest"
 )
 
 // Member is one consumer of a group.
 type Member struct {
 	ID, Client, Host string
 	// Partitions lists the assigned partitions. For Kafka Streams, these are the inputs of the active tasks.
-	Partitions []wire.Partition
+	Partitions []rawrequest.Partition
 
 	// topics lists the subscribed topics, and is complete if subscribes is true.
 	topics     []string
@@ -27,7 +27,7 @@ func newMember(id, client, host string, topics []string) Member {
 func (m *Member) assign(topic string, ids []int32) {
 	m.topics = append(m.topics, topic)
 	for _, id := range ids {
-		m.Partitions = append(m.Partitions, wire.Partition{Topic: topic, ID: id})
+		m.Partitions = append(m.Partitions, rawrequest.Partition{Topic: topic, ID: id})
 	}
 }
 

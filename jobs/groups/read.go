@@ -11,7 +11,7 @@ import (
 	"github.com/IBM/sarama"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"weir/provision/wire"
+	"weir/provision/kafka/client/rawrequest"
 )
 
 // Kafka's names for the group types, other than "classic".
@@ -170,11 +170,11 @@ func (g *Group) described(code int16, state, protocol string) {
 func (c Cluster) complete(g *Group) {
 	slices.SortFunc(g.Members, func(a, b Member) int { return cmp.Compare(a.ID, b.ID) })
 	g.Subscribed = subscriptions(g.Members)
-	owners, committed, consumed := map[wire.Partition]*Member{}, map[wire.Partition]bool{}, map[string]bool{}
+	owners, committed, consumed := map[rawrequest.Partition]*Member{}, map[rawrequest.Partition]bool{}, map[string]bool{}
 	for i := range g.Members {
 		m := &g.Members[i]
 		if g.Type == Streams { // the topics of a task can differ in their number of partitions
-			m.Partitions = slices.DeleteFunc(m.Partitions, func(p wire.Partition) bool { return !c.has(p) })
+			m.Partitions = slices.DeleteFunc(m.Partitions, func(p rawrequest.Partition) bool { return !c.has(p) })
 		}
 		for _, p := range m.Partitions {
 			owners[p], consumed[p.Topic] = cmp.Or(owners[p], m), true

@@ -7,7 +7,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"weir/jobs/cluster"
+	"weir/jobs/kafkaclient"
 )
 
 // delivery sends items to the cluster in the background, one at a time, retrying each until it succeeds. It
@@ -81,7 +81,7 @@ func (c *delivery[T]) deliverWithRetry(ctx context.Context, item T) {
 			lastLogged = err.Error()
 			c.log.Warn("delivery failed, retrying", "what", c.name, "error", err)
 		}
-		if cluster.Pause(ctx, attempt) != nil {
+		if kafkaclient.Pause(ctx, attempt) != nil {
 			return
 		}
 	}

@@ -13,7 +13,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/jobs/cluster"
+	"weir/jobs/kafkaclient"
 	"weir/jobs/popularity/store"
 )
 
@@ -49,7 +49,7 @@ func mockFence(t *testing.T, identify, produce sarama.KError) (*sarama.MockBroke
 		"InitProducerIDRequest":  sarama.NewMockInitProducerIDResponse(t).SetProducerID(7).SetError(identify),
 		"ProduceRequest":         sarama.NewMockProduceResponse(t).SetError("s", 0, produce),
 	})
-	client, err := sarama.NewClient([]string{b.Addr()}, cluster.Config("test", cluster.Version{}))
+	client, err := sarama.NewClient([]string{b.Addr()}, kafkaclient.Config("test", kafkaclient.Version{}))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,8 +8,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"weir/jobs/cluster"
 	"weir/jobs/fetch"
+	"weir/jobs/kafkaclient"
 )
 
 const (
@@ -179,7 +179,7 @@ func (e *engine) watch(ctx context.Context, partitions chan<- []int32) error {
 			return ctx.Err()
 		case <-ticker.C:
 		}
-		topic, err := cluster.Describe(e.client, e.settings.Topic)
+		topic, err := kafkaclient.Describe(e.client, e.settings.Topic)
 		if err != nil {
 			continue // the readers log connection problems
 		}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/jobs/cluster"
+	"weir/jobs/kafkaclient"
 )
 
 // group reads and commits the offsets of a consumer group. The calculator does not join the group. It mirrors
@@ -54,7 +54,7 @@ func (g group) mirror(_ context.Context, next map[int32]int64) error {
 // requestVersion picks the request version for current or legacy brokers. Version 1 is the first that stores
 // offsets in Kafka itself.
 func (g group) requestVersion(current, legacy int16) int16 {
-	if cluster.IsLegacy(g.client.Config()) {
+	if kafkaclient.IsLegacy(g.client.Config()) {
 		return legacy
 	}
 	return current
@@ -63,7 +63,7 @@ func (g group) requestVersion(current, legacy int16) int16 {
 // committed returns the group's committed offsets, omitting partitions without one. It retries for up to
 // AwaitLimit, because the group coordinator is created on first use.
 func (g group) committed(ctx context.Context, partitions []int32) (map[int32]int64, error) {
-	ctx, cancel := context.WithTimeout(ctx, cluster.AwaitLimit)
+	ctx, cancel := context.WithTimeout(ctx, kafkaclient.AwaitLimit)
 	defer cancel()
 	for attempt := 1; ; attempt++ {
 		offsets, err := g.fetchOffsets(partitions)
@@ -74,7 +74,7 @@ func (g group) committed(ctx context.Context, partitions []int32) (map[int32]int
 			return nil, fmt.Errorf("fetch committed offsets for group %s: %w", g.name, err)
 		}
 		_ = g.client.RefreshCoordinator(g.name) // the coordinator may have moved; errors surface on the next attempt
-		if cluster.Pause(ctx, attempt) != nil {
+		if kafkaclient.Pause(ctx, attempt) != nil {
 			return nil, fmt.Errorf("fetch committed offsets for group %s: %w", g.name, err)
 		}
 	}

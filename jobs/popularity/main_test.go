@@ -12,7 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"weir/jobs/behavior"
-	"weir/jobs/cluster"
+	"weir/jobs/kafkaclient"
 	"weir/jobs/popularity/store"
 )
 
@@ -71,14 +71,14 @@ func TestCheckSameTopic_RejectsStateOfAnotherTopic(t *testing.T) {
 	id := store.Identity{ClusterID: "c", Topic: "t", TopicID: "i"}
 	for _, c := range []struct {
 		name  string
-		topic cluster.Topic
+		topic kafkaclient.Topic
 		want  string
 	}{
-		{"the same topic", cluster.Topic{ClusterID: "c", Name: "t", ID: "i"}, ""},
-		{"brokers that report no ids", cluster.Topic{Name: "t"}, ""},
-		{"another name", cluster.Topic{ClusterID: "c", Name: "u", ID: "i"}, "belongs to topic t, not u"},
-		{"another cluster", cluster.Topic{ClusterID: "d", Name: "t", ID: "i"}, "but this is cluster d"},
-		{"a recreated topic", cluster.Topic{ClusterID: "c", Name: "t", ID: "j"}, "a deleted topic named t"},
+		{"the same topic", kafkaclient.Topic{ClusterID: "c", Name: "t", ID: "i"}, ""},
+		{"brokers that report no ids", kafkaclient.Topic{Name: "t"}, ""},
+		{"another name", kafkaclient.Topic{ClusterID: "c", Name: "u", ID: "i"}, "belongs to topic t, not u"},
+		{"another cluster", kafkaclient.Topic{ClusterID: "d", Name: "t", ID: "i"}, "but this is cluster d"},
+		{"a recreated topic", kafkaclient.Topic{ClusterID: "c", Name: "t", ID: "j"}, "a deleted topic named t"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			err := checkSameTopic(id, c.topic)
@@ -95,10 +95,10 @@ func TestCheckSameTopic_RejectsStateOfAnotherTopic(t *testing.T) {
 
 func TestCheckPartitions_RejectsMissingPartition(t *testing.T) {
 	l := map[int32]store.Position{0: {}, 3: {}}
-	if err := checkPartitions(l, cluster.Topic{Name: "t", Partitions: []int32{0, 1, 3}}); err != nil {
+	if err := checkPartitions(l, kafkaclient.Topic{Name: "t", Partitions: []int32{0, 1, 3}}); err != nil {
 		t.Error(err)
 	}
-	if err := checkPartitions(l, cluster.Topic{Name: "t", Partitions: []int32{0, 1, 2}}); err == nil || !strings.Contains(err.Error(), "partition 3") {
+	if err := checkPartitions(l, kafkaclient.Topic{Name: "t", Partitions: []int32{0, 1, 2}}); err == nil || !strings.Contains(err.Error(), "partition 3") {
 		t.Errorf("got %v, want a refusal that names partition 3", err)
 	}
 }

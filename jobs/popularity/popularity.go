@@ -75,8 +75,8 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/jobs/cluster"
 	"weir/jobs/internal/program"
+	"weir/jobs/kafkaclient"
 	"weir/jobs/popularity/request"
 	"weir/jobs/popularity/snapshot"
 	"weir/jobs/popularity/store"
@@ -119,11 +119,11 @@ func Run(ctx context.Context, s Settings, stdout io.Writer, log *slog.Logger) er
 		return err
 	}
 	defer closePage() // the server is read-only
-	config := cluster.Config(clientID, s.Version)
-	if err := cluster.ConfigureAuth(config); err != nil {
+	config := kafkaclient.Config(clientID, s.Version)
+	if err := kafkaclient.ConfigureAuth(config); err != nil {
 		return err
 	}
-	if err := cluster.Await(ctx, log, config, s.Brokers, s.requiredTopics()...); err != nil {
+	if err := kafkaclient.Await(ctx, log, config, s.Brokers, s.requiredTopics()...); err != nil {
 		return ignoreCanceled(ctx, err)
 	}
 	if c.client, err = sarama.NewClient(s.Brokers, config); err != nil {
@@ -143,10 +143,10 @@ func Run(ctx context.Context, s Settings, stdout io.Writer, log *slog.Logger) er
 			return ignoreCanceled(ctx, err)
 		}
 		log.Warn("restarting from the stored state", "error", err)
-		if time.Since(started) > cluster.AwaitLimit {
+		if time.Since(started) > kafkaclient.AwaitLimit {
 			attempt = 1 // reset the backoff after a long healthy run
 		}
-		if cluster.Pause(ctx, attempt) != nil {
+		if kafkaclient.Pause(ctx, attempt) != nil {
 			return nil
 		}
 	}
@@ -172,11 +172,11 @@ func (c *calculator) count(ctx context.Context) (err error) {
 	c.progress.Store(new(Progress))
 	c.settings.Rebuild = c.settings.Rebuild || request.Pending(".", request.Rebuild)
 	s := c.settings
-	topic, err := cluster.AwaitDescription(ctx, c.client, s.Topic)
+	topic, err := kafkaclient.AwaitDescription(ctx, c.client, s.Topic)
 	if err != nil {
 		return err
 	}
-	snapshots, err := cluster.AwaitDescription(ctx, c.client, s.SnapshotTopic)
+	snapshots, err := kafkaclient.AwaitDescription(ctx, c.client, s.SnapshotTopic)
 	if err != nil {
 		return err
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/IBM/sarama"
 
 	"weir/jobs/behavior"
-	"weir/jobs/cluster"
+	"weir/jobs/kafkaclient"
 	"weir/jobs/popularity/snapshot"
 )
 
@@ -36,8 +36,8 @@ type publisher struct {
 // newPublisher connects to the cluster. The producer is idempotent, so sarama's internal retries neither
 // reorder nor duplicate messages.
 func newPublisher(s Settings) (*publisher, error) {
-	config := cluster.ProducerConfig(clientID, s.Version, sendTimeout)
-	if err := cluster.ConfigureAuth(config); err != nil {
+	config := kafkaclient.ProducerConfig(clientID, s.Version, sendTimeout)
+	if err := kafkaclient.ConfigureAuth(config); err != nil {
 		return nil, err
 	}
 	config.Producer.Compression = sarama.CompressionLZ4 // snapshots compress well
@@ -67,14 +67,14 @@ func newPublisher(s Settings) (*publisher, error) {
 // awaitPublisher retries newPublisher for up to AwaitLimit, because the broker chosen for the InitProducerId
 // request may be down.
 func awaitPublisher(ctx context.Context, s Settings) (*publisher, error) {
-	ctx, cancel := context.WithTimeout(ctx, cluster.AwaitLimit)
+	ctx, cancel := context.WithTimeout(ctx, kafkaclient.AwaitLimit)
 	defer cancel()
 	for attempt := 1; ; attempt++ {
 		o, err := newPublisher(s)
 		if err == nil {
 			return o, nil
 		}
-		if cluster.Pause(ctx, attempt) != nil {
+		if kafkaclient.Pause(ctx, attempt) != nil {
 			return nil, errors.Join(err, ctx.Err())
 		}
 	}

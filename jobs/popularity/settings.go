@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"weir/jobs/behavior"
-	"weir/jobs/cluster"
 	"weir/jobs/internal/program"
+	"weir/jobs/kafkaclient"
 	"weir/jobs/popularity/view"
 	"weir/jobs/popularity/web"
 )
@@ -19,7 +19,7 @@ const clientID = "weir-popularity"
 // Settings holds the calculator's command-line settings.
 type Settings struct {
 	Brokers         []string
-	Version         cluster.Version
+	Version         kafkaclient.Version
 	Topic, Group    string
 	SnapshotTopic   string
 	DeadLetterTopic string
@@ -95,10 +95,10 @@ func (s *Settings) flags(f *program.Flags) (check func() error) {
 
 func (s *Settings) read(bootstrap, version, weights string) (err error) {
 	var ok bool
-	if s.Brokers, ok = cluster.Brokers(bootstrap); !ok {
+	if s.Brokers, ok = kafkaclient.Brokers(bootstrap); !ok {
 		return fmt.Errorf("invalid --bootstrap-server %q: expected a comma-separated list of host:port", bootstrap)
 	}
-	if s.Version, err = cluster.ParseVersion(version); err != nil {
+	if s.Version, err = kafkaclient.ParseVersion(version); err != nil {
 		return fmt.Errorf("--kafka-version: %w", err)
 	}
 	if s.Weights, err = behavior.ParseWeights(weights); err != nil {
@@ -169,9 +169,9 @@ func (s *Settings) stateLocation() string {
 }
 
 // requiredTopics returns the topics that must exist before the calculator can start.
-func (s *Settings) requiredTopics() []cluster.RequiredTopic {
+func (s *Settings) requiredTopics() []kafkaclient.RequiredTopic {
 	const compacted = "--partitions 1 --replication-factor 3 --config cleanup.policy=compact"
-	return []cluster.RequiredTopic{
+	return []kafkaclient.RequiredTopic{
 		{Topic: s.Topic, Options: "--partitions 3 --replication-factor 3"},
 		{Topic: s.SnapshotTopic, Options: compacted},
 		{Topic: s.DeadLetterTopic, Options: compacted},

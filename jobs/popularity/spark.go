@@ -10,7 +10,7 @@ import (
 	"github.com/IBM/sarama"
 
 	"weir/jobs/behavior"
-	"weir/jobs/cluster"
+	"weir/jobs/kafkaclient"
 	"weir/jobs/popularity/snapshot"
 	"weir/jobs/popularity/store"
 	"weir/jobs/popularity/web"
@@ -30,7 +30,7 @@ func (c *calculator) followSpark(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(cluster.Backoff(attempt, 0)):
+		case <-time.After(kafkaclient.Backoff(attempt, 0)):
 		}
 	}
 }

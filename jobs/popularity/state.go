@@ -11,7 +11,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/jobs/cluster"
+	"weir/jobs/kafkaclient"
 	"weir/jobs/popularity/store"
 )
 
@@ -28,7 +28,7 @@ const rebuildAdvice = "recount the records still in the topic with `ops job rebu
 
 // initState prepares the store for counting. It writes the identity and start offsets of a new state, or
 // validates an existing state against the topic.
-func initState(ctx context.Context, s store.Store, topic, snapshots cluster.Topic, g group, rebuild bool, log *slog.Logger) (store.Identity, error) {
+func initState(ctx context.Context, s store.Store, topic, snapshots kafkaclient.Topic, g group, rebuild bool, log *slog.Logger) (store.Identity, error) {
 	identity, found, err := s.Identity(ctx)
 	if err != nil {
 		return identity, err
@@ -81,7 +81,7 @@ func restored(positions map[int32]store.Position, mirrored map[int32]int64) bool
 // lastPositions validates an existing state. It returns reset positions if everything must be republished, and
 // nil otherwise. Republishing is needed if the snapshot topic was recreated, or if its contents are newer than
 // the state; in the second case the state is published under a new ID.
-func lastPositions(ctx context.Context, s store.Store, identity *store.Identity, topic, snapshots cluster.Topic, mirrored map[int32]int64) (map[int32]store.Position, error) {
+func lastPositions(ctx context.Context, s store.Store, identity *store.Identity, topic, snapshots kafkaclient.Topic, mirrored map[int32]int64) (map[int32]store.Position, error) {
 	if identity.Format != store.Format {
 		return nil, &RefusalError{
 			fmt.Sprintf("unsupported state format %d (expected %d)", identity.Format, store.Format),
@@ -113,7 +113,7 @@ func lastPositions(ctx context.Context, s store.Store, identity *store.Identity,
 
 // checkSameTopic returns a *RefusalError if the state belongs to a different topic. An ID is only compared if
 // both sides know it.
-func checkSameTopic(id store.Identity, topic cluster.Topic) error {
+func checkSameTopic(id store.Identity, topic kafkaclient.Topic) error {
 	differ := func(a, b string) bool { return a != "" && b != "" && a != b }
 	what := ""
 	switch {
@@ -130,7 +130,7 @@ func checkSameTopic(id store.Identity, topic cluster.Topic) error {
 }
 
 // checkPartitions returns a *RefusalError if the state has counted a partition that the topic does not have.
-func checkPartitions(positions map[int32]store.Position, topic cluster.Topic) error {
+func checkPartitions(positions map[int32]store.Position, topic kafkaclient.Topic) error {
 	for _, partition := range slices.Sorted(maps.Keys(positions)) {
 		if !slices.Contains(topic.Partitions, partition) {
 			return &RefusalError{
@@ -145,7 +145,7 @@ func checkPartitions(positions map[int32]store.Position, topic cluster.Topic) er
 // firstPositions returns the initial positions of a new state: the log start offset of each partition. Unless
 // rebuild is set, it fails if the group has committed offsets, because they show that an earlier state was
 // lost.
-func firstPositions(ctx context.Context, topic cluster.Topic, g group, rebuild bool) (map[int32]store.Position, error) {
+func firstPositions(ctx context.Context, topic kafkaclient.Topic, g group, rebuild bool) (map[int32]store.Position, error) {
 	if !rebuild {
 		committed, err := g.committed(ctx, topic.Partitions)
 		if err != nil {
@@ -178,14 +178,14 @@ func lostStateError(g group, committed map[int32]int64) error {
 // logStart returns the log start offset of a partition, retrying for up to AwaitLimit while the partition has
 // no leader.
 func logStart(ctx context.Context, client sarama.Client, topic string, partition int32) (int64, error) {
-	ctx, cancel := context.WithTimeout(ctx, cluster.AwaitLimit)
+	ctx, cancel := context.WithTimeout(ctx, kafkaclient.AwaitLimit)
 	defer cancel()
 	for attempt := 1; ; attempt++ {
 		start, err := client.GetOffset(topic, partition, sarama.OffsetOldest)
 		if err == nil {
 			return start, nil
 		}
-		if cluster.Pause(ctx, attempt) != nil {
+		if kafkaclient.Pause(ctx, attempt) != nil {
 			return 0, errors.Join(err, ctx.Err())
 		}
 	}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/jobs/cluster"
+	"weir/jobs/kafkaclient"
 	"weir/jobs/popularity/store"
 	"weir/jobs/popularity/store/disk"
 )
@@ -27,7 +27,7 @@ func mockGroup(t *testing.T, offset int64) (group, *sarama.MockBroker) {
 		"OffsetFetchRequest":     sarama.NewMockOffsetFetchResponse(t).SetOffset("g", "t", 0, offset, "", sarama.ErrNoError).SetError(sarama.ErrNoError),
 		"OffsetCommitRequest":    sarama.NewMockOffsetCommitResponse(t),
 	})
-	client, err := sarama.NewClient([]string{b.Addr()}, cluster.Config("test", cluster.Version{}))
+	client, err := sarama.NewClient([]string{b.Addr()}, kafkaclient.Config("test", kafkaclient.Version{}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,7 +36,7 @@ func mockGroup(t *testing.T, offset int64) (group, *sarama.MockBroker) {
 }
 
 func TestInitState_RestoredStateIsPublishedUnderNewID(t *testing.T) {
-	topic, snapshots := cluster.Topic{Name: "t", Partitions: []int32{0}}, cluster.Topic{Name: "s", ID: "s"}
+	topic, snapshots := kafkaclient.Topic{Name: "t", Partitions: []int32{0}}, kafkaclient.Topic{Name: "s", ID: "s"}
 	position := store.Position{Epoch: 4, First: 1, Next: 9, Published: 9, Announced: true}
 	for _, c := range []struct {
 		name     string

@@ -15,7 +15,7 @@ import (
 	"github.com/IBM/sarama"
 	"golang.org/x/sync/errgroup"
 
-	"weir/jobs/cluster"
+	"weir/jobs/kafkaclient"
 	"weir/jobs/producer/internal/send"
 )
 
@@ -32,7 +32,7 @@ var errUncounted = fmt.Errorf("no manifest was written because the run's message
 type session struct {
 	settings Settings
 	client   sarama.Client
-	topic    cluster.Topic
+	topic    kafkaclient.Topic
 	writers  []*send.Writer // ordered by partition ID
 	score    *stats
 	meters   *metrics
@@ -45,18 +45,18 @@ func open(ctx context.Context, s Settings, m *metrics, log *slog.Logger) (_ *ses
 		return nil, err
 	}
 	config := send.Config("weir-producer", s.Version)
-	if err := cluster.ConfigureAuth(config); err != nil {
+	if err := kafkaclient.ConfigureAuth(config); err != nil {
 		return nil, err
 	}
-	need := cluster.RequiredTopic{Topic: s.Topic, Options: "--partitions 3 --replication-factor 3"}
-	if err := cluster.Await(ctx, log, config, s.Brokers, need); err != nil {
+	need := kafkaclient.RequiredTopic{Topic: s.Topic, Options: "--partitions 3 --replication-factor 3"}
+	if err := kafkaclient.Await(ctx, log, config, s.Brokers, need); err != nil {
 		return nil, err
 	}
 	p := &session{settings: s, meters: m, log: log}
 	if p.client, err = sarama.NewClient(s.Brokers, config); err != nil {
 		return nil, fmt.Errorf("connect to %v: %w", s.Brokers, err)
 	}
-	if p.topic, err = cluster.AwaitDescription(ctx, p.client, s.Topic); err != nil {
+	if p.topic, err = kafkaclient.AwaitDescription(ctx, p.client, s.Topic); err != nil {
 		return nil, errors.Join(err, p.client.Close())
 	}
 	p.score = newStats(p.topic.Partitions, s.Manifest != "", m)

@@ -10,13 +10,13 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/jobs/cluster"
+	"weir/jobs/kafkaclient"
 )
 
 // Settings holds the producer's command-line settings.
 type Settings struct {
 	Brokers []string
-	Version cluster.Version
+	Version kafkaclient.Version
 	Topic   string
 	Shape   Shape
 	// Throughput is the send rate. If it is unset, messages are sent in rounds with a pause of Interval between
@@ -52,10 +52,10 @@ var runForm = regexp.MustCompile(`^[A-Za-z0-9._-]{1,64}$`)
 // read parses the raw flag values into s and validates the result.
 func (s *Settings) read(w rawFlags) (err error) {
 	var ok bool
-	if s.Brokers, ok = cluster.Brokers(w.bootstrap); !ok {
+	if s.Brokers, ok = kafkaclient.Brokers(w.bootstrap); !ok {
 		return fmt.Errorf("invalid --bootstrap-server %q: expected a comma-separated list of host:port", w.bootstrap)
 	}
-	if s.Version, err = cluster.ParseVersion(w.version); err != nil {
+	if s.Version, err = kafkaclient.ParseVersion(w.version); err != nil {
 		return fmt.Errorf("--kafka-version: %w", err)
 	}
 	switch w.acks {

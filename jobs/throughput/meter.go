@@ -6,7 +6,7 @@ import (
 	"maps"
 	"time"
 
-	"weir/provision/wire"
+	"weir/provision/kafka/client/rawrequest"
 )
 
 // Rate is the traffic of a partition or of a set of partitions, per second. Bytes are counted as stored, after compression.
@@ -36,7 +36,7 @@ type Log struct {
 }
 
 // Commits holds the committed offsets of each consumer group, by name.
-type Commits map[string]map[wire.Partition]int64
+type Commits map[string]map[rawrequest.Partition]int64
 
 // followWindow is how far a group may be behind, in the time that the records took to write, and still count as a reader
 // without a new commit. Consumers commit every 5 s by default, and Kafka Connect's every minute.
@@ -44,7 +44,7 @@ const followWindow = 90 * time.Second
 
 // Meter derives rates from successive observations. The zero value is ready to use.
 type Meter struct {
-	logs map[wire.Partition]*growth
+	logs map[rawrequest.Partition]*growth
 }
 
 // growth sums up the intervals between the observations of one log.
@@ -58,9 +58,9 @@ type growth struct {
 }
 
 // Add records an observation of some partitions.
-func (m *Meter) Add(logs map[wire.Partition]Log) {
+func (m *Meter) Add(logs map[rawrequest.Partition]Log) {
 	if m.logs == nil {
-		m.logs = map[wire.Partition]*growth{}
+		m.logs = map[rawrequest.Partition]*growth{}
 	}
 	for p, log := range logs {
 		if m.logs[p] == nil {
@@ -100,8 +100,8 @@ func (g *growth) recordBytes() float64 {
 //
 // A group counts as reading everything that is written if its offset advanced or is close to the end. The distance between two
 // commits would mostly measure when the group happened to commit, and a group that is catching up is no lasting load.
-func (m *Meter) Rates(earlier, later Commits) map[wire.Partition]Rate {
-	rates := map[wire.Partition]Rate{}
+func (m *Meter) Rates(earlier, later Commits) map[rawrequest.Partition]Rate {
+	rates := map[rawrequest.Partition]Rate{}
 	for p, g := range m.logs {
 		if g.elapsed > 0 {
 			rates[p] = Rate{WriteBytes: (float64(g.bytes) + float64(g.unsized)*g.recordBytes()) / g.elapsed.Seconds()}
@@ -125,7 +125,7 @@ func (g *growth) isRecent(offset int64) bool {
 
 // Restart begins a new measurement at the latest observations, and forgets the partitions that were not observed since the given time.
 func (m *Meter) Restart(since time.Time) {
-	maps.DeleteFunc(m.logs, func(_ wire.Partition, g *growth) bool { return g.last.At.Before(since) })
+	maps.DeleteFunc(m.logs, func(_ rawrequest.Partition, g *growth) bool { return g.last.At.Before(since) })
 	for _, g := range m.logs {
 		*g = growth{last: g.last}
 	}

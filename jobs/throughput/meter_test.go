@@ -4,11 +4,11 @@ import (
 	"testing"
 	"time"
 
-	"weir/provision/wire"
+	"weir/provision/kafka/client/rawrequest"
 )
 
 var (
-	orders = wire.Partition{Topic: "orders"}
+	orders = rawrequest.Partition{Topic: "orders"}
 	epoch  = time.Unix(1_700_000_000, 0)
 )
 
@@ -17,7 +17,7 @@ func observed(logs ...Log) *Meter {
 	var m Meter
 	for i, log := range logs {
 		log.At = epoch.Add(time.Duration(i) * time.Second)
-		m.Add(map[wire.Partition]Log{orders: log})
+		m.Add(map[rawrequest.Partition]Log{orders: log})
 	}
 	return &m
 }
@@ -68,7 +68,7 @@ func TestMeter_CountsGroupsThatFollow(t *testing.T) {
 func TestMeter_Restart(t *testing.T) {
 	m := observed(Log{}, Log{End: 10, Bytes: 1000})
 	m.Restart(epoch.Add(time.Second))
-	m.Add(map[wire.Partition]Log{orders: {At: epoch.Add(2 * time.Second), End: 15, Bytes: 1500}})
+	m.Add(map[rawrequest.Partition]Log{orders: {At: epoch.Add(2 * time.Second), End: 15, Bytes: 1500}})
 	if got := m.Rates(nil, nil)[orders]; got.WriteBytes != 500 {
 		t.Errorf("got %+v, want only the last second's 500 bytes", got)
 	}

@@ -5,18 +5,18 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/jobs/cluster"
 	"weir/jobs/groups"
-	"weir/provision/wire"
+	"weir/jobs/kafkaclient"
+	"weir/provision/kafka/client/rawrequest"
 )
 
 // Observe queries a broker for the logs of the partitions that it leads, which must be grouped by topic. It omits the partitions that
 // the broker no longer leads.
-func Observe(b *sarama.Broker, version sarama.KafkaVersion, id int32, led []wire.Partition) (map[wire.Partition]Log, error) {
+func Observe(b *sarama.Broker, version sarama.KafkaVersion, id int32, led []rawrequest.Partition) (map[rawrequest.Partition]Log, error) {
 	if len(led) == 0 {
 		return nil, nil
 	}
-	ends, _, err := wire.Offsets(b, sarama.NewOffsetRequest(version), led, sarama.OffsetNewest)
+	ends, _, err := rawrequest.Offsets(b, sarama.NewOffsetRequest(version), led, sarama.OffsetNewest)
 	if err != nil {
 		return nil, err
 	}
@@ -25,8 +25,8 @@ func Observe(b *sarama.Broker, version sarama.KafkaVersion, id int32, led []wire
 		return nil, err
 	}
 	at := time.Now()
-	starts, _, err := wire.Offsets(b, sarama.NewOffsetRequest(version), led, sarama.OffsetOldest)
-	logs := map[wire.Partition]Log{}
+	starts, _, err := rawrequest.Offsets(b, sarama.NewOffsetRequest(version), led, sarama.OffsetOldest)
+	logs := map[rawrequest.Partition]Log{}
 	for p, end := range ends {
 		start, stillLeads := starts[p]
 		if size, sized := sizes[p]; stillLeads && sized {
@@ -40,9 +40,9 @@ func Observe(b *sarama.Broker, version sarama.KafkaVersion, id int32, led []wire
 func CommitsOf(all []groups.Group) Commits {
 	commits := Commits{}
 	for _, g := range all {
-		commits[g.Name] = map[wire.Partition]int64{}
+		commits[g.Name] = map[rawrequest.Partition]int64{}
 		for _, p := range g.Partitions {
-			if p.Committed >= 0 && !p.Unsubscribed && p.Topic != cluster.CheckTopic { // an interrupted health check leaves groups behind
+			if p.Committed >= 0 && !p.Unsubscribed && p.Topic != kafkaclient.CheckTopic { // an interrupted health check leaves groups behind
 				commits[g.Name][p.Partition] = p.Committed
 			}
 		}
@@ -53,7 +53,7 @@ func CommitsOf(all []groups.Group) Commits {
 // logDirsVersion is the oldest DescribeLogDirs version that Kafka 4 accepts. The jobs' clients cannot send the newest.
 const logDirsVersion = 1
 
-func logSizes(b *sarama.Broker, partitions []wire.Partition) (map[wire.Partition]int64, error) {
+func logSizes(b *sarama.Broker, partitions []rawrequest.Partition) (map[rawrequest.Partition]int64, error) {
 	var topics []sarama.DescribeLogDirsRequestTopic
 	for _, p := range partitions {
 		if len(topics) == 0 || topics[len(topics)-1].Topic != p.Topic {
@@ -66,12 +66,12 @@ func logSizes(b *sarama.Broker, partitions []wire.Partition) (map[wire.Partition
 	if err != nil {
 		return nil, err
 	}
-	sizes := map[wire.Partition]int64{}
+	sizes := map[rawrequest.Partition]int64{}
 	for _, dir := range response.LogDirs {
 		for _, t := range dir.Topics {
 			for _, p := range t.Partitions {
 				if !p.IsTemporary {
-					sizes[wire.Partition{Topic: t.Topic, ID: p.PartitionID}] = p.Size
+					sizes[rawrequest.Partition{Topic: t.Topic, ID: p.PartitionID}] = p.Size
 				}
 			}
 		}

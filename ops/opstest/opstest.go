@@ -7,7 +7,7 @@ package opstest
 import (
 	"weir/ops/internal/inspect/runs"
 	"weir/ops/internal/inspect/status"
-	"weir/ops/internal/machines/roll"
+	"weir/ops/internal/machines/rollcmd"
 	"weir/ops/internal/topics/reassign"
 )
 
@@ -15,6 +15,6 @@ import (
 type (
 	Status       = status.Status     // ops status
 	Run          = runs.Detail       // ops runs show
-	RollPlan     = roll.Plan         // ops roll --dry-run
+	RollPlan     = rollcmd.Plan      // ops roll --dry-run
 	Reassignment = reassign.Document // ops topic reassign, ops balance
 )

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"text/template"
 
-	"weir/provision/hint"
 	"weir/provision/kafka"
+	"weir/provision/message/hint"
 )
 
 // maxBrokers is limited by the addresses reserved in one subnet, and is more than one host can run.

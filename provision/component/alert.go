@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"weir/provision/certificate"
+	"weir/provision/kafka/security/certificate"
 )
 
 // Alert defines a Prometheus alerting rule.

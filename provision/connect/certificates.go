@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"time"
 
-	"weir/provision/certificate"
 	"weir/provision/connect/rest"
+	"weir/provision/kafka/security/certificate"
 	"weir/provision/machine"
-	"weir/provision/parallel"
 	"weir/provision/remote"
+	"weir/provision/remote/parallel"
 )
 
 // caFile holds the key and the certificate of the REST API's CA, so that they survive the loss of the state. Root on a

@@ -11,9 +11,9 @@ import (
 
 	"weir/provision/fleet"
 	"weir/provision/machine"
-	"weir/provision/parallel"
-	"weir/provision/properties"
+	"weir/provision/machine/properties"
 	"weir/provision/remote"
+	"weir/provision/remote/parallel"
 )
 
 // Workers that write without transactions cannot be fenced, so Kafka requires an intermediate rolling restart before any

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"time"
 
-	"weir/provision/certificate"
 	"weir/provision/connect/connector"
 	"weir/provision/connect/rest"
-	"weir/provision/properties"
+	"weir/provision/kafka/security/certificate"
+	"weir/provision/machine/properties"
 	"weir/provision/remote"
 )
 

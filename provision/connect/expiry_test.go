@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"weir/provision/certificate"
 	"weir/provision/connect/connector"
 	"weir/provision/connect/rest"
+	"weir/provision/kafka/security/certificate"
 	"weir/provision/remote"
 )
 

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"slices"
 
-	"weir/provision/address"
-	"weir/provision/jvm"
 	"weir/provision/machine"
+	"weir/provision/machine/jvm"
+	"weir/provision/machine/systemd"
 	"weir/provision/remote"
-	"weir/provision/systemd"
+	"weir/provision/remote/address"
 )
 
 // The fence keeps a worker from starting after a boot if it has missed a change of the plugins or of a connector's secrets,

@@ -14,14 +14,14 @@ import (
 	"weir/provision/connect/connector"
 	"weir/provision/connect/rest"
 	"weir/provision/fleet"
-	"weir/provision/health"
-	"weir/provision/hint"
+	"weir/provision/fleet/health"
+	"weir/provision/fleet/rollout"
 	"weir/provision/machine"
-	"weir/provision/plugin"
-	"weir/provision/properties"
+	"weir/provision/machine/properties"
+	"weir/provision/message/hint"
+	"weir/provision/release/plugin"
 	"weir/provision/remote"
-	"weir/provision/rollout"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 // failureGrace is how long a task that fails during a restart may take to recover. A source task fails if the

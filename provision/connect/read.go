@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"weir/provision/machine"
-	"weir/provision/plugin"
-	"weir/provision/properties"
-	"weir/provision/systemd"
+	"weir/provision/machine/properties"
+	"weir/provision/machine/systemd"
+	"weir/provision/release/plugin"
 )
 
 // Installed describes the worker on a machine, as read from its files. Settings that have their defaults are empty.

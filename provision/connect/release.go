@@ -6,9 +6,9 @@ import (
 
 	"weir/provision/connect/workerplugin"
 	"weir/provision/kafka"
-	"weir/provision/plugin"
 	"weir/provision/problem"
 	"weir/provision/release"
+	"weir/provision/release/plugin"
 )
 
 //go:generate go run ./generate

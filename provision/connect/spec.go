@@ -16,19 +16,19 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/certificate"
 	"weir/provision/connect/connector"
 	"weir/provision/connect/rest"
 	"weir/provision/inventory"
-	"weir/provision/jvm"
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
-	"weir/provision/layout"
+	"weir/provision/kafka/security/certificate"
 	"weir/provision/machine"
-	"weir/provision/plugin"
+	"weir/provision/machine/jvm"
+	"weir/provision/machine/layout"
+	"weir/provision/machine/properties"
+	"weir/provision/machine/systemd"
 	"weir/provision/problem"
-	"weir/provision/properties"
-	"weir/provision/systemd"
+	"weir/provision/release/plugin"
 )
 
 const (

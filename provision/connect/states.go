@@ -12,17 +12,17 @@ import (
 
 	"software.sslmate.com/src/go-pkcs12"
 
-	"weir/provision/address"
-	"weir/provision/certificate"
 	"weir/provision/connect/connector"
 	"weir/provision/connect/rest"
 	"weir/provision/connect/workerplugin"
-	"weir/provision/jvm"
 	"weir/provision/kafka"
+	"weir/provision/kafka/security/certificate"
 	"weir/provision/machine"
-	"weir/provision/plugin"
-	"weir/provision/properties"
-	"weir/provision/systemd"
+	"weir/provision/machine/jvm"
+	"weir/provision/machine/properties"
+	"weir/provision/machine/systemd"
+	"weir/provision/release/plugin"
+	"weir/provision/remote/address"
 )
 
 const (

@@ -8,12 +8,12 @@ import (
 	"testing"
 	"time"
 
-	"weir/provision/certificate"
-	"weir/provision/jvm"
 	"weir/provision/kafka"
+	"weir/provision/kafka/security/certificate"
 	"weir/provision/machine"
-	"weir/provision/plugin"
+	"weir/provision/machine/jvm"
 	"weir/provision/release"
+	"weir/provision/release/plugin"
 	"weir/testenv/golden"
 )
 

@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"strings"
 
-	"weir/provision/address"
-	"weir/provision/jvm"
+	"weir/provision/kafka/security/raftcert"
 	"weir/provision/machine"
-	"weir/provision/raftcert"
+	"weir/provision/machine/jvm"
+	"weir/provision/machine/systemd"
 	"weir/provision/remote"
-	"weir/provision/systemd"
+	"weir/provision/remote/address"
 )
 
 // The supervisor restarts failed tasks, which Connect never does, and reports their states to the node exporter.

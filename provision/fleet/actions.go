@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/rollout"
+	"weir/provision/fleet/rollout"
 )
 
 // Action is a change to the cluster that accompanies a restart. It is repeated at each poll of its gate, so it must be

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"weir/provision/rollout"
+	"weir/provision/fleet/rollout"
 )
 
 func TestAround_Run(t *testing.T) {

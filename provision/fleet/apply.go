@@ -7,9 +7,9 @@ import (
 	"maps"
 	"slices"
 
+	"weir/provision/fleet/rollout"
 	"weir/provision/machine"
-	"weir/provision/mount"
-	"weir/provision/rollout"
+	"weir/provision/machine/mount"
 )
 
 // Change holds the safety checks for the disruptive part of a change, and the callbacks that report its

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"sync"
 
-	"weir/provision/health"
+	"weir/provision/fleet/health"
+	"weir/provision/fleet/rollout"
 	"weir/provision/machine"
 	"weir/provision/remote"
-	"weir/provision/rollout"
 )
 
 // Canary is a canary that uses a cluster like a client while the cluster is being changed.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"weir/provision/rollout"
+	"weir/provision/fleet/rollout"
 )
 
 // late is a witness that cannot start at the machine whose service is down.

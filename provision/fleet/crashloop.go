@@ -10,11 +10,11 @@ import (
 
 	"github.com/cenkalti/backoff/v5"
 
+	"weir/provision/fleet/rollout"
 	"weir/provision/machine"
-	"weir/provision/parallel"
-	"weir/provision/rollout"
-	"weir/provision/timeout"
-	"weir/provision/unit"
+	"weir/provision/machine/unit"
+	"weir/provision/remote/parallel"
+	"weir/provision/remote/timeout"
 )
 
 // crashCheckInterval is how long a gate must be blocked before the machines are checked for crash loops, and

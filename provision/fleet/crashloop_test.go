@@ -9,8 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"weir/provision/fleet/rollout"
 	"weir/provision/machine"
-	"weir/provision/rollout"
 
 	"github.com/cenkalti/backoff/v5"
 )

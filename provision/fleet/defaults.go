@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
+	"weir/provision/fleet/rollout"
 	"weir/provision/machine"
-	"weir/provision/rollout"
 )
 
 // Defaults implements the parts of a [Guard] that a simple component does not need. Such a component accepts every change,

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"weir/provision/machine"
-	"weir/provision/parallel"
+	"weir/provision/remote/parallel"
 )
 
 // ObserveEach inspects the machines in ts once per state, because an inspection only covers the resources

@@ -9,10 +9,10 @@ import (
 	"sync"
 	"testing"
 
+	"weir/provision/fleet/rollout"
 	"weir/provision/machine"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
-	"weir/provision/rollout"
 
 	"golang.org/x/crypto/ssh"
 )

@@ -14,8 +14,8 @@ import (
 	"sync"
 
 	"weir/provision/machine"
-	"weir/provision/parallel"
 	"weir/provision/remote"
+	"weir/provision/remote/parallel"
 )
 
 // Fleet holds the state shared by operations on machines: the SSH connections, and the locks that let only one

@@ -3,8 +3,8 @@ package fleet
 import (
 	"context"
 
+	"weir/provision/fleet/rollout"
 	"weir/provision/machine"
-	"weir/provision/rollout"
 )
 
 // Guard keeps a component available while its machines are changed. A component whose servers are independent of

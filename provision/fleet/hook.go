@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"weir/provision/hint"
 	"weir/provision/internal/terminal"
+	"weir/provision/message/hint"
 	"weir/provision/remote"
 )
 

@@ -9,9 +9,9 @@ import (
 	"sync"
 	"time"
 
+	"weir/provision/fleet/rollout"
 	"weir/provision/machine"
-	"weir/provision/rollout"
-	"weir/provision/unit"
+	"weir/provision/machine/unit"
 )
 
 // orderFor returns the guard's order for a change. An adoption has no batches, because [Fleet.rollBackTakeover] restores

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"weir/provision/parallel"
+	"weir/provision/fleet/rollout"
 	"weir/provision/remote"
-	"weir/provision/rollout"
+	"weir/provision/remote/parallel"
 )
 
 // Pacing holds the operator's settings for each restart of a server; see [rollout.Pacing]. The zero value disables them.

@@ -11,10 +11,10 @@ import (
 
 	"github.com/cenkalti/backoff/v5"
 
+	"weir/provision/fleet/rollout"
 	"weir/provision/machine"
-	"weir/provision/mount"
-	"weir/provision/rollout"
-	"weir/provision/timeout"
+	"weir/provision/machine/mount"
+	"weir/provision/remote/timeout"
 )
 
 // Plan lists what Apply or Remove would do to the machines of a component. It is shown in previews and is also

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"weir/provision/fleet/rollout"
 	"weir/provision/machine"
-	"weir/provision/rollout"
 )
 
 // serving returns the desired state of a component with one service, and a machine on which that service runs

@@ -7,10 +7,10 @@ import (
 	"maps"
 	"slices"
 
-	"weir/provision/hint"
-	"weir/provision/parallel"
-	"weir/provision/progress"
+	"weir/provision/fleet/progress"
+	"weir/provision/message/hint"
 	"weir/provision/remote"
+	"weir/provision/remote/parallel"
 )
 
 // ReplacementHint explains how to continue without an unreachable machine that will not come back.

@@ -8,9 +8,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"weir/provision/hint"
+	"weir/provision/fleet/rollout"
+	"weir/provision/message/hint"
 	"weir/provision/remote"
-	"weir/provision/rollout"
 )
 
 // missingServer is a guard that never lets a server stop.

@@ -7,8 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"weir/provision/fleet/rollout"
 	"weir/provision/machine"
-	"weir/provision/rollout"
 )
 
 const firstBoot = "790dc28f-4fd3-4709-b307-0eac4f6d9369-15"

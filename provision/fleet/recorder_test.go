@@ -8,8 +8,8 @@ import (
 	"strings"
 	"sync"
 
+	"weir/provision/fleet/rollout"
 	"weir/provision/machine"
-	"weir/provision/rollout"
 )
 
 // switchPrefix marks the lines of a callLog that describe a change to a machine.

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"weir/provision/machine"
-	"weir/provision/parallel"
+	"weir/provision/remote/parallel"
 )
 
 // Remove removes a component from all targets concurrently, stopping its services and deleting its files. Data

@@ -11,12 +11,12 @@ import (
 	"sync"
 	"time"
 
+	"weir/provision/fleet/rollout"
 	"weir/provision/machine"
-	"weir/provision/parallel"
-	"weir/provision/process"
+	"weir/provision/machine/process"
 	"weir/provision/remote"
-	"weir/provision/rollout"
-	"weir/provision/timeout"
+	"weir/provision/remote/parallel"
+	"weir/provision/remote/timeout"
 )
 
 // Restart describes a rolling restart of one unit, or a rolling reboot of machines, that changes nothing else.

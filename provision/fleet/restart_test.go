@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"weir/provision/fleet/rollout"
 	"weir/provision/machine"
-	"weir/provision/rollout"
 
 	"github.com/cenkalti/backoff/v5"
 )

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"weir/provision/fleet/rollout"
 	"weir/provision/machine"
-	"weir/provision/rollout"
 )
 
 func prepare(ctx context.Context, g Gates, starts []rollout.Start) error {

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
+	"weir/provision/fleet/rollout"
 	"weir/provision/machine"
 	"weir/provision/remote"
-	"weir/provision/rollout"
 )
 
 // Step is one part of a multi-step change. It must pass its own gates before the next step starts.

@@ -10,8 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"weir/provision/fleet/rollout"
 	"weir/provision/machine"
-	"weir/provision/rollout"
 )
 
 // restarting returns the plan for a machine on which a file watched by a running service has changed.

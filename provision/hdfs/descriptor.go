@@ -5,7 +5,7 @@ import (
 
 	"weir/provision/component"
 	"weir/provision/inventory"
-	"weir/provision/layout"
+	"weir/provision/machine/layout"
 )
 
 // Descriptor describes HDFS.

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/parallel"
 	"weir/provision/remote"
-	"weir/provision/reply"
+	"weir/provision/remote/parallel"
+	"weir/provision/remote/reply"
 )
 
 // storageDir is an HDFS storage directory: name for a NameNode, or data for a DataNode.

@@ -8,12 +8,12 @@ import (
 	"strings"
 
 	"weir/provision/fleet"
-	"weir/provision/health"
-	"weir/provision/jvm"
-	"weir/provision/phrase"
-	"weir/provision/progress"
+	"weir/provision/fleet/health"
+	"weir/provision/fleet/progress"
+	"weir/provision/fleet/rollout"
+	"weir/provision/machine/jvm"
+	"weir/provision/message/phrase"
 	"weir/provision/remote"
-	"weir/provision/rollout"
 )
 
 // Machine runs scripts on a machine and opens connections from it.

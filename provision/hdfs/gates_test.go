@@ -15,9 +15,9 @@ import (
 	"testing"
 
 	"weir/provision/fleet"
-	"weir/provision/jvm"
+	"weir/provision/fleet/rollout"
+	"weir/provision/machine/jvm"
 	"weir/provision/remote/remotetest"
-	"weir/provision/rollout"
 	"weir/testenv/child"
 )
 

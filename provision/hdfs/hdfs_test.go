@@ -6,10 +6,10 @@ import (
 	"testing"
 
 	"weir/provision/inventory"
-	"weir/provision/jvm"
-	"weir/provision/layout"
 	"weir/provision/machine"
-	"weir/provision/systemd"
+	"weir/provision/machine/jvm"
+	"weir/provision/machine/layout"
+	"weir/provision/machine/systemd"
 	"weir/testenv/golden"
 )
 

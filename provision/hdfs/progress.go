@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strconv"
 
-	"weir/provision/progress"
+	"weir/provision/fleet/progress"
 )
 
 // reportedBlocks matches the NameNode's explanation of its safe mode (BlockManagerSafeMode.getSafeModeTip).

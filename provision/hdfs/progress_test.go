@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"weir/provision/progress"
+	"weir/provision/fleet/progress"
 )
 
 func TestView_Work(t *testing.T) {

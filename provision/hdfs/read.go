@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"strings"
 
-	"weir/provision/layout"
 	"weir/provision/machine"
-	"weir/provision/systemd"
+	"weir/provision/machine/layout"
+	"weir/provision/machine/systemd"
 )
 
 // Installed describes the HDFS servers on a machine, as read from its files.

@@ -9,10 +9,10 @@ import (
 	"net/url"
 	"sync"
 
-	"weir/provision/address"
-	"weir/provision/jvm"
+	"weir/provision/machine/jvm"
 	"weir/provision/release"
 	"weir/provision/remote"
+	"weir/provision/remote/address"
 )
 
 // ReleaseName and Version identify the Hadoop release.

@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 
-	"weir/provision/address"
-	"weir/provision/jvm"
+	"weir/provision/machine/jvm"
+	"weir/provision/remote/address"
 )
 
 // setting is one Hadoop configuration property.

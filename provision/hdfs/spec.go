@@ -16,13 +16,13 @@ import (
 	"path"
 	"strconv"
 
-	"weir/provision/address"
 	"weir/provision/inventory"
-	"weir/provision/jvm"
-	"weir/provision/layout"
 	"weir/provision/machine"
+	"weir/provision/machine/jvm"
+	"weir/provision/machine/layout"
+	"weir/provision/machine/systemd"
 	"weir/provision/problem"
-	"weir/provision/systemd"
+	"weir/provision/remote/address"
 )
 
 // The systemd units: one NameNode, one DataNode per storage machine, and a secondary NameNode, which merges the

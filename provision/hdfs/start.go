@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/hint"
+	"weir/provision/fleet/rollout"
+	"weir/provision/message/hint"
 	"weir/provision/remote"
-	"weir/provision/rollout"
 )
 
 // MayStart returns an error if the servers' directories belong to different file systems, or if starting would

@@ -5,9 +5,9 @@ import (
 	"net/netip"
 	"slices"
 
-	"weir/provision/jvm"
 	"weir/provision/machine"
-	"weir/provision/systemd"
+	"weir/provision/machine/jvm"
+	"weir/provision/machine/systemd"
 )
 
 // freeBytes is the disk space required for the first blocks, which take up to 128 MiB each.

@@ -15,11 +15,11 @@ import (
 
 	"github.com/cenkalti/backoff/v5"
 
-	"weir/provision/address"
-	"weir/provision/jvm"
-	"weir/provision/parallel"
-	"weir/provision/phrase"
+	"weir/provision/machine/jvm"
+	"weir/provision/message/phrase"
 	"weir/provision/remote"
+	"weir/provision/remote/address"
+	"weir/provision/remote/parallel"
 )
 
 // store is a DataNode storage directory.

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"weir/provision/address"
-	"weir/provision/jvm"
+	"weir/provision/machine/jvm"
 	"weir/provision/remote"
+	"weir/provision/remote/address"
 )
 
 // requestTimeout is the timeout for one JMX request. A server normally responds within milliseconds, or within

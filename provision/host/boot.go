@@ -11,9 +11,9 @@ import (
 	"github.com/cenkalti/backoff/v5"
 	"golang.org/x/crypto/ssh"
 
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 	"weir/provision/remote"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 const (

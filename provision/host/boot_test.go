@@ -9,7 +9,7 @@ import (
 
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 	"weir/testenv/child"
 )
 

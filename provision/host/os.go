@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 
-	"weir/provision/layout"
 	"weir/provision/machine"
+	"weir/provision/machine/layout"
 	"weir/provision/problem"
 )
 

@@ -3,7 +3,7 @@ package inventory
 import (
 	"cmp"
 
-	"weir/provision/layout"
+	"weir/provision/machine/layout"
 )
 
 // Complete fills in weir's default unit names and paths for fields that a handwritten inventory omits.

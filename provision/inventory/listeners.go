@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 )
 
 // ExternalListener describes a listener that the brokers advertise at other addresses than their own.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"weir/provision/machine"
-	"weir/provision/systemd"
+	"weir/provision/machine/systemd"
 	"weir/testenv/golden"
 )
 

@@ -12,10 +12,10 @@ import (
 	"slices"
 	"time"
 
-	"weir/provision/layout"
 	"weir/provision/machine"
+	"weir/provision/machine/layout"
+	"weir/provision/machine/systemd"
 	"weir/provision/problem"
-	"weir/provision/systemd"
 )
 
 // DefaultUser is the system user that runs a job if Spec.User is empty.

@@ -5,11 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/address"
-	"weir/provision/broker"
-	"weir/provision/layout"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/machine"
-	"weir/provision/systemd"
+	"weir/provision/machine/layout"
+	"weir/provision/machine/systemd"
+	"weir/provision/remote/address"
 )
 
 // freeBytes is one full log segment of the default size. With less free space, a broker would fail the
@@ -79,7 +79,7 @@ func (s Spec) brokerState(n Node) machine.State {
 
 // live returns the keys in a node's properties file that can change without a restart. The bootstrap controller
 // list is read only at startup. A voter learns about later changes from the quorum, but a broker-only node finds a
-// new leader only through that list. With dedicated controllers, package rolling checks before it removes one that
+// new leader only through that list. With dedicated controllers, package restartgate checks before it removes one that
 // enough entries stay valid. In combined mode, the voters change along with the brokers, so the node restarts.
 func (s Spec) live(n Node) []string {
 	if s.Phase() != InKRaft && !s.HasDedicated() || s.observesBrokers(n) {
@@ -101,7 +101,7 @@ func (s Spec) optional() (lines []string) {
 	if _, given := s.Config[fetchBackoffKey]; !given && s.Phase() != InZooKeeper {
 		lines = append(lines, fetchBackoffKey+"="+fetchBackoff)
 	}
-	return append(lines, broker.ReplicationRates...) // see [DeclaredThrottles]
+	return append(lines, adminapi.ReplicationRates...) // see [DeclaredThrottles]
 }
 
 // prepareNote describes the step that Prepare runs before the broker starts, if any.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"weir/provision/configdef"
+	"weir/provision/kafka/configdef"
 )
 
 func TestBrokerOnlyPrefixes_MatchRealSettings(t *testing.T) {

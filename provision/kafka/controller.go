@@ -8,13 +8,13 @@ import (
 	"strings"
 	"time"
 
-	"weir/provision/configdef"
+	"weir/provision/kafka/configdef"
 	"weir/provision/kafka/listener"
 	"weir/provision/machine"
-	"weir/provision/memo"
+	"weir/provision/machine/memo"
+	"weir/provision/machine/properties"
+	"weir/provision/machine/systemd"
 	"weir/provision/problem"
-	"weir/provision/properties"
-	"weir/provision/systemd"
 )
 
 const (

@@ -7,12 +7,12 @@ import (
 	"strings"
 	"testing"
 
-	"weir/provision/configdef"
 	"weir/provision/kafka"
+	"weir/provision/kafka/configdef"
 	"weir/provision/kafka/kafkatest"
 	"weir/provision/machine"
-	"weir/provision/process"
-	"weir/provision/properties"
+	"weir/provision/machine/process"
+	"weir/provision/machine/properties"
 	"weir/testenv/golden"
 )
 

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/configdef"
-	"weir/provision/hint"
+	"weir/provision/kafka/configdef"
 	"weir/provision/kafka/listener"
+	"weir/provision/message/hint"
 	"weir/provision/problem"
 )
 

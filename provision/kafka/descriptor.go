@@ -5,7 +5,7 @@ import (
 
 	"weir/provision/component"
 	"weir/provision/inventory"
-	"weir/provision/layout"
+	"weir/provision/machine/layout"
 )
 
 // Descriptor describes the brokers and controllers, with their topics and users. The stack file selects the

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strconv"
 
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 )
 
 // synonyms maps dynamic settings to the lower-precedence settings that express the same value in another unit
@@ -66,16 +66,16 @@ func (s Spec) Setting(b Broker, key string) string {
 // dynamic returns the settings in server.properties that this version can update without a restart.
 func (s Spec) dynamic(b Broker) map[string]string {
 	live := s.lines(b)
-	maps.DeleteFunc(live, func(key, _ string) bool { return slices.Contains(broker.BrokerThrottles, key) })
+	maps.DeleteFunc(live, func(key, _ string) bool { return slices.Contains(adminapi.BrokerThrottles, key) })
 	maps.Copy(live, DeclaredThrottles(s.Config))
 	maps.DeleteFunc(live, func(key, _ string) bool { return !slices.Contains(s.version().Dynamic, key) })
 	return live
 }
 
-// DeclaredThrottles returns the valid [broker.ReplicationRates] among the settings of all brokers, or nil. Kafka ignores them in
+// DeclaredThrottles returns the valid [adminapi.ReplicationRates] among the settings of all brokers, or nil. Kafka ignores them in
 // server.properties, so weir sets them as cluster-wide defaults, which the rates of a reassignment override only while it runs.
 func DeclaredThrottles(config map[string]string) (rates map[string]string) {
-	for _, name := range broker.ReplicationRates {
+	for _, name := range adminapi.ReplicationRates {
 		if rate, err := strconv.ParseInt(config[name], 10, 64); err == nil && rate > 0 {
 			if rates == nil {
 				rates = map[string]string{}

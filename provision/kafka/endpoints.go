@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/address"
 	"weir/provision/kafka/listener"
+	"weir/provision/remote/address"
 )
 
 // Purpose is the set of peers that a listener serves.

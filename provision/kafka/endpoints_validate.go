@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/address"
 	"weir/provision/kafka/listener"
 	"weir/provision/problem"
+	"weir/provision/remote/address"
 )
 
 var listenerPattern = regexp.MustCompile(`^[A-Z][A-Z0-9_]*$`)

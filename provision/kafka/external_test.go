@@ -7,13 +7,13 @@ import (
 	"testing"
 	"time"
 
-	"weir/provision/certificate"
 	"weir/provision/kafka"
 	"weir/provision/kafka/kafkatest"
 	"weir/provision/kafka/listener"
+	"weir/provision/kafka/security/certificate"
+	"weir/provision/kafka/security/servedcert"
 	"weir/provision/machine"
-	"weir/provision/properties"
-	"weir/provision/servedcert"
+	"weir/provision/machine/properties"
 	"weir/testenv/golden"
 )
 

@@ -4,8 +4,8 @@ import (
 	"strconv"
 	"strings"
 
+	"weir/provision/machine/systemd"
 	"weir/provision/problem"
-	"weir/provision/systemd"
 )
 
 // cleanerBufferMB is the heap that the log cleaner uses when log.cleaner.dedupe.buffer.size is unset, in

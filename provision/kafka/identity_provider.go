@@ -8,7 +8,7 @@ import (
 	"weir/provision/kafka/internal/tokens"
 	"weir/provision/kafka/listener"
 	"weir/provision/machine"
-	"weir/provision/systemd"
+	"weir/provision/machine/systemd"
 )
 
 // SigningKeysFile returns the path at which each broker saves the identity provider's keys after every successful

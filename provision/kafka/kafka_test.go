@@ -9,8 +9,8 @@ import (
 
 	"weir/provision/kafka"
 	"weir/provision/kafka/kafkatest"
-	"weir/provision/layout"
 	"weir/provision/machine"
+	"weir/provision/machine/layout"
 	"weir/testenv/golden"
 )
 

@@ -8,10 +8,10 @@ import (
 
 	"weir/provision/kafka/internal/storecheck"
 	"weir/provision/kafka/internal/storecopy"
+	"weir/provision/kafka/security/raftcert"
+	"weir/provision/kafka/security/servedcert"
 	"weir/provision/machine"
-	"weir/provision/raftcert"
-	"weir/provision/servedcert"
-	"weir/provision/systemd"
+	"weir/provision/machine/systemd"
 )
 
 // afterCertificates orders a server's unit after the unit that copies its keystores.

@@ -5,9 +5,9 @@ import (
 	"maps"
 	"slices"
 
-	"weir/provision/address"
-	"weir/provision/jvm"
-	"weir/provision/layout"
+	"weir/provision/machine/jvm"
+	"weir/provision/machine/layout"
+	"weir/provision/remote/address"
 )
 
 const (

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/jvm"
 	"weir/provision/kafka/listener"
+	"weir/provision/machine/jvm"
 	"weir/provision/problem"
 )
 

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 )
 
 // Operation is something that only some Kafka versions or feature levels support. [Operations] lists them all, and

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"weir/provision/machine"
-	"weir/provision/properties"
-	"weir/provision/systemd"
+	"weir/provision/machine/properties"
+	"weir/provision/machine/systemd"
 )
 
 // IsEmpty reports whether the override replaces nothing.

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"weir/provision/kafka/listener"
-	"weir/provision/layout"
+	"weir/provision/machine/layout"
+	"weir/provision/machine/properties"
 	"weir/provision/problem"
-	"weir/provision/properties"
 )
 
 // sharedSettings lists the settings that must be equal on all nodes, grouped by what would otherwise

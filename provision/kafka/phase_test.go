@@ -4,11 +4,11 @@ import (
 	"strings"
 	"testing"
 
-	"weir/provision/configdef"
 	"weir/provision/kafka"
+	"weir/provision/kafka/configdef"
 	"weir/provision/kafka/kafkatest"
 	"weir/provision/machine"
-	"weir/provision/properties"
+	"weir/provision/machine/properties"
 	"weir/testenv/golden"
 )
 

@@ -9,7 +9,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/kafkatest"
 	"weir/provision/machine"
-	"weir/provision/properties"
+	"weir/provision/machine/properties"
 )
 
 const (

@@ -5,15 +5,15 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/configdef"
-	"weir/provision/hint"
+	"weir/provision/kafka/configdef"
 	"weir/provision/kafka/internal/classcheck"
 	"weir/provision/kafka/internal/tokens"
 	"weir/provision/kafka/listener"
 	"weir/provision/machine"
-	"weir/provision/plugin"
-	"weir/provision/properties"
+	"weir/provision/machine/properties"
+	"weir/provision/message/hint"
 	"weir/provision/release"
+	"weir/provision/release/plugin"
 )
 
 // libraryScript is the file that starts the JVM for all servers and tools, and librariesOnly is the end of the

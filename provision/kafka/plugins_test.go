@@ -13,8 +13,8 @@ import (
 
 	"weir/provision/kafka"
 	"weir/provision/kafka/kafkatest"
-	"weir/provision/plugin"
 	"weir/provision/release"
+	"weir/provision/release/plugin"
 )
 
 func namedPlugin(name string, isolated bool) plugin.Plugin {

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"weir/provision/kafka/internal/storecopy"
+	"weir/provision/kafka/security/raftcert"
 	"weir/provision/machine"
-	"weir/provision/raftcert"
 )
 
 // trackRaftCertificates marks every node for a restart before the certificate of its Raft client expires, and adds the

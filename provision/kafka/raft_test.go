@@ -8,12 +8,12 @@ import (
 	"testing"
 	"time"
 
-	"weir/provision/certificate"
 	"weir/provision/kafka"
 	"weir/provision/kafka/internal/storecopy"
 	"weir/provision/kafka/kafkatest"
+	"weir/provision/kafka/security/certificate"
+	"weir/provision/kafka/security/raftcert"
 	"weir/provision/machine"
-	"weir/provision/raftcert"
 	"weir/testenv/golden"
 )
 

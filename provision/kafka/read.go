@@ -11,10 +11,10 @@ import (
 	"strconv"
 	"strings"
 
-	"weir/provision/layout"
 	"weir/provision/machine"
-	"weir/provision/properties"
-	"weir/provision/systemd"
+	"weir/provision/machine/layout"
+	"weir/provision/machine/properties"
+	"weir/provision/machine/systemd"
 )
 
 // Read reconstructs the spec from a broker's files; it is the inverse of [States] for one machine. texts holds

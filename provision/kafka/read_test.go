@@ -4,10 +4,10 @@ import (
 	"reflect"
 	"testing"
 
-	"weir/provision/jvm"
 	"weir/provision/kafka"
-	"weir/provision/layout"
 	"weir/provision/machine"
+	"weir/provision/machine/jvm"
+	"weir/provision/machine/layout"
 )
 
 // readable returns a spec that can be fully reconstructed from its generated files.

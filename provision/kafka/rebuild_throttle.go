@@ -3,7 +3,7 @@ package kafka
 import (
 	"errors"
 
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 	"weir/provision/problem"
 )
 

@@ -2,7 +2,7 @@ package kafka
 
 import (
 	"weir/provision/machine"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 	"weir/provision/problem"
 )
 

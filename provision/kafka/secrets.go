@@ -9,7 +9,7 @@ import (
 	"weir/provision/kafka/internal/storecopy"
 	"weir/provision/kafka/listener"
 	"weir/provision/machine"
-	"weir/provision/properties"
+	"weir/provision/machine/properties"
 )
 
 // secretProvider is the name of the config provider through which properties files reference secrets (KIP-297).

@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"weir/provision/properties"
+	"weir/provision/machine/properties"
 )
 
 // setting is one line of server.properties, with the features that decide which Kafka versions get it.

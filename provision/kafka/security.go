@@ -8,8 +8,8 @@ import (
 
 	"weir/provision/kafka/listener"
 	"weir/provision/machine"
+	"weir/provision/machine/properties"
 	"weir/provision/problem"
-	"weir/provision/properties"
 )
 
 // The super users: one principal for brokers and controllers, and one for weir.

@@ -7,12 +7,12 @@ import (
 	"strings"
 	"testing"
 
-	"weir/provision/certificate"
-	"weir/provision/configdef"
 	"weir/provision/kafka"
+	"weir/provision/kafka/configdef"
 	"weir/provision/kafka/kafkatest"
+	"weir/provision/kafka/security/certificate"
 	"weir/provision/machine"
-	"weir/provision/properties"
+	"weir/provision/machine/properties"
 	"weir/testenv/golden"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"weir/provision/kafka/listener"
-	"weir/provision/properties"
+	"weir/provision/machine/properties"
 )
 
 // ServerProperties returns a broker's server.properties.

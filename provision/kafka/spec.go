@@ -19,13 +19,13 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/address"
-	"weir/provision/certificate"
-	"weir/provision/jvm"
 	"weir/provision/kafka/internal/tokens"
 	"weir/provision/kafka/listener"
-	"weir/provision/layout"
-	"weir/provision/plugin"
+	"weir/provision/kafka/security/certificate"
+	"weir/provision/machine/jvm"
+	"weir/provision/machine/layout"
+	"weir/provision/release/plugin"
+	"weir/provision/remote/address"
 )
 
 // The types of a spec's listeners and of its identity provider.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/plugin"
+	"weir/provision/release/plugin"
 )
 
 // The settings that enable tiered storage on a broker and for a topic.

@@ -7,11 +7,11 @@ import (
 	"regexp"
 	"slices"
 
-	"weir/provision/address"
-	"weir/provision/certificate"
 	"weir/provision/kafka/listener"
+	"weir/provision/kafka/security/certificate"
 	"weir/provision/machine"
 	"weir/provision/problem"
+	"weir/provision/remote/address"
 )
 
 // InterBrokerAddresses returns the host:port addresses of the brokers' inter-broker TLS listeners.

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"testing"
 
-	"weir/provision/certificate"
 	"weir/provision/kafka"
 	"weir/provision/kafka/kafkatest"
+	"weir/provision/kafka/security/certificate"
 	"weir/testenv/golden"
 )
 

@@ -9,13 +9,13 @@ import (
 	"strconv"
 	"strings"
 
-	"weir/provision/broker"
-	"weir/provision/configdef"
-	"weir/provision/kafka/internaltopic"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/configdef"
+	"weir/provision/kafka/data/internaltopic"
 	"weir/provision/machine"
-	"weir/provision/phrase"
+	"weir/provision/machine/properties"
+	"weir/provision/message/phrase"
 	"weir/provision/problem"
-	"weir/provision/properties"
 )
 
 // Compacts reports whether a cleanup.policy value enables compaction. A compacted topic keeps the latest record
@@ -84,7 +84,7 @@ func Compare(want, actual Topic) TopicChange {
 		}
 	}
 	for _, k := range slices.Sorted(maps.Keys(actual.Config)) {
-		if _, ok := want.Config[k]; !ok && !slices.Contains(broker.TopicThrottles, k) {
+		if _, ok := want.Config[k]; !ok && !slices.Contains(adminapi.TopicThrottles, k) {
 			c.Unset = append(c.Unset, k)
 		}
 	}
@@ -152,7 +152,7 @@ func Drift(applied, actual Topic) []machine.Difference {
 	}
 	keys := slices.Collect(maps.Keys(applied.Config))
 	for k := range actual.Config {
-		if _, declared := applied.Config[k]; !declared && !slices.Contains(broker.TopicThrottles, k) {
+		if _, declared := applied.Config[k]; !declared && !slices.Contains(adminapi.TopicThrottles, k) {
 			keys = append(keys, k)
 		}
 	}

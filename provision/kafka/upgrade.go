@@ -8,9 +8,9 @@ import (
 
 	"github.com/cenkalti/backoff/v5"
 
-	"weir/provision/broker"
-	"weir/provision/configdef"
-	"weir/provision/hint"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/configdef"
+	"weir/provision/message/hint"
 	"weir/provision/problem"
 )
 
@@ -40,7 +40,7 @@ func (l Level) String() string { return fmt.Sprintf("%s %d of %d", l.Feature, l.
 // UpgradableLevels returns the features whose finalized level is below what every broker supports, sorted by
 // name. It omits levels that a new cluster of the brokers' release would not have, such as share groups in 4.1, where
 // they are a preview.
-func UpgradableLevels(brokers []broker.Features) []Level {
+func UpgradableLevels(brokers []adminapi.Features) []Level {
 	if len(brokers) == 0 {
 		return nil
 	}
@@ -59,7 +59,7 @@ func UpgradableLevels(brokers []broker.Features) []Level {
 
 // defaultLevel returns the level of a feature in a new cluster of the broker's release. The highest metadata.version
 // identifies the release's series, which may differ from the declared one during an upgrade.
-func defaultLevel(b broker.Features, feature string) int16 {
+func defaultLevel(b adminapi.Features, feature string) int16 {
 	highest := b.Supported[feature].Max
 	for name := range series {
 		known := configdef.Of(name).Features()

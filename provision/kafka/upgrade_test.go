@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"weir/provision/broker"
 	"weir/provision/kafka"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/kafkatest"
 	"weir/provision/machine"
 )
@@ -55,8 +55,8 @@ func TestStates_AcceptsOnlyCompatibleVersions(t *testing.T) {
 	}
 }
 
-func featuresOf(version string, finalised map[string]int16) broker.Features {
-	return broker.Features{Supported: kafka.VersionOrDefault(version).Levels, Finalised: finalised}
+func featuresOf(version string, finalised map[string]int16) adminapi.Features {
+	return adminapi.Features{Supported: kafka.VersionOrDefault(version).Levels, Finalised: finalised}
 }
 
 func TestUpgradableLevels(t *testing.T) {
@@ -66,16 +66,16 @@ func TestUpgradableLevels(t *testing.T) {
 	}
 	for _, c := range []struct {
 		name    string
-		brokers []broker.Features
+		brokers []adminapi.Features
 		want    string
 	}{
-		{"new software", []broker.Features{featuresOf("4.4.0", old), featuresOf("4.4.0", old)},
+		{"new software", []adminapi.Features{featuresOf("4.4.0", old), featuresOf("4.4.0", old)},
 			"eligible.leader.replicas.version 0 of 1, group.version 0 of 1, metadata.version 21 of 33, share.version 0 of 2, streams.version 0 of 1, transaction.version 0 of 2"},
-		{"one broker is not upgraded yet", []broker.Features{featuresOf("4.4.0", old), featuresOf("3.9.2", old)}, ""},
-		{"raised", []broker.Features{featuresOf("4.4.0", all)}, ""},
-		{"one broker has stale feature levels", []broker.Features{featuresOf("4.4.0", old), featuresOf("4.4.0", all)}, ""},
-		{"ELR is opt-in in 4.0", []broker.Features{featuresOf("4.0.2", old)}, "group.version 0 of 1, metadata.version 21 of 25, transaction.version 0 of 2"},
-		{"share groups are a preview in 4.1", []broker.Features{featuresOf("4.1.2", old), featuresOf("4.4.0", old)},
+		{"one broker is not upgraded yet", []adminapi.Features{featuresOf("4.4.0", old), featuresOf("3.9.2", old)}, ""},
+		{"raised", []adminapi.Features{featuresOf("4.4.0", all)}, ""},
+		{"one broker has stale feature levels", []adminapi.Features{featuresOf("4.4.0", old), featuresOf("4.4.0", all)}, ""},
+		{"ELR is opt-in in 4.0", []adminapi.Features{featuresOf("4.0.2", old)}, "group.version 0 of 1, metadata.version 21 of 25, transaction.version 0 of 2"},
+		{"share groups are a preview in 4.1", []adminapi.Features{featuresOf("4.1.2", old), featuresOf("4.4.0", old)},
 			"eligible.leader.replicas.version 0 of 1, group.version 0 of 1, metadata.version 21 of 27, transaction.version 0 of 2"},
 		{"no brokers", nil, ""},
 	} {

@@ -7,12 +7,12 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/address"
-	"weir/provision/configdef"
-	"weir/provision/layout"
-	"weir/provision/plugin"
+	"weir/provision/kafka/configdef"
+	"weir/provision/machine/layout"
+	"weir/provision/machine/systemd"
 	"weir/provision/problem"
-	"weir/provision/systemd"
+	"weir/provision/release/plugin"
+	"weir/provision/remote/address"
 )
 
 var chrootPattern = regexp.MustCompile(`^(/[A-Za-z0-9._:,-]+)+$`) // allows commas, because ZooKeeper treats per-host paths as a single path

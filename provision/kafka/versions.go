@@ -11,9 +11,9 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
-	"weir/provision/configdef"
-	"weir/provision/memo"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/configdef"
+	"weir/provision/machine/memo"
 	"weir/provision/release"
 )
 
@@ -115,7 +115,7 @@ type Version struct {
 	// Java is the minimum Java version. Zero means systemd.OldestJava.
 	Java int
 	// Levels holds the supported range of each feature level, as running brokers report it (KIP-584).
-	Levels map[string]broker.Levels
+	Levels map[string]adminapi.Levels
 }
 
 // Mode selects where a cluster stores its metadata.
@@ -213,9 +213,9 @@ var versionNamed = memo.Of(func(name string) Version {
 	v.Name, v.Series = name, key
 	for feature, levels := range configdef.Of(name).Features() {
 		if v.Levels == nil {
-			v.Levels = map[string]broker.Levels{}
+			v.Levels = map[string]adminapi.Levels{}
 		}
-		v.Levels[feature] = broker.Levels{Min: levels.Min, Max: levels.Max}
+		v.Levels[feature] = adminapi.Levels{Min: levels.Min, Max: levels.Max}
 	}
 	return v
 })

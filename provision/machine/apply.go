@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"weir/provision/journal"
-	"weir/provision/phrase"
+	"weir/provision/machine/journal"
+	"weir/provision/message/phrase"
 	"weir/provision/remote"
-	"weir/provision/reply"
+	"weir/provision/remote/reply"
 )
 
 // Event reports that a step of a plan has completed.

@@ -6,8 +6,8 @@ import (
 	"path"
 	"slices"
 
-	"weir/provision/mount"
-	"weir/provision/reply"
+	"weir/provision/machine/mount"
+	"weir/provision/remote/reply"
 )
 
 // Diff returns the plan that turns the observed state into the desired state. It is a pure function and does

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 )
 
 // Difference is one item on a machine that has drifted from its last applied state.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/diff"
 
-	"weir/provision/properties"
+	"weir/provision/machine/properties"
 )
 
 // phases holds the name of each Phase.

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"weir/provision/remote"
-	"weir/provision/reply"
+	"weir/provision/remote/reply"
 )
 
 // File is a managed regular file and its content.

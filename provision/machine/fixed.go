@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/memo"
-	"weir/provision/properties"
+	"weir/provision/machine/memo"
+	"weir/provision/machine/properties"
 )
 
 // Fixed is a setting that cannot be changed with a rolling restart, because it determines how servers find each

@@ -3,7 +3,7 @@ package machine
 import (
 	"testing"
 
-	"weir/provision/process"
+	"weir/provision/machine/process"
 )
 
 // withFixedSettings returns the state of a server with fixed settings, and a machine on which it is running

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/reply"
+	"weir/provision/remote/reply"
 )
 
 // ManifestDir holds one manifest per component. Separate files let two components be applied independently,

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/mount"
+	"weir/provision/machine/mount"
 	"weir/provision/remote"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"weir/provision/mount"
+	"weir/provision/machine/mount"
 )
 
 // withDataDir returns a state with one log directory, and a machine that has it in the given condition.

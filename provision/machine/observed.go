@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"weir/provision/mount"
-	"weir/provision/process"
+	"weir/provision/machine/mount"
+	"weir/provision/machine/process"
 	"weir/provision/remote"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"weir/provision/remote"
-	"weir/provision/reply"
+	"weir/provision/remote/reply"
 )
 
 // Package is an operating system package. It is installed unless the Provides command already exists, and is

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"weir/provision/reply"
+	"weir/provision/remote/reply"
 )
 
 // scriptOutput holds the lines printed by the observe script, keyed by section.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"weir/provision/reply"
+	"weir/provision/remote/reply"
 )
 
 func TestParseObserved_ValidatesOutput(t *testing.T) {

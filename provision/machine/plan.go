@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"weir/provision/mount"
-	"weir/provision/process"
+	"weir/provision/machine/mount"
+	"weir/provision/machine/process"
 )
 
 // Plan lists the steps that bring one machine to its declared state. It is plain data, and is the same for a

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"weir/provision/remote"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 // ReachTimeout limits one connection attempt. An open route accepts or refuses within one round trip, while a

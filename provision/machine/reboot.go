@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"weir/provision/journal"
+	"weir/provision/machine/journal"
 	"weir/provision/remote"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 // bootQueryTimeout limits connecting to and querying one machine. It allows for needs-restarting, which

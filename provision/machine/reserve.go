@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/mount"
-	"weir/provision/phrase"
+	"weir/provision/machine/mount"
+	"weir/provision/message/phrase"
 	"weir/provision/remote"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"weir/provision/mount"
+	"weir/provision/machine/mount"
 )
 
 func TestReserve_Plans(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/process"
+	"weir/provision/machine/process"
 	"weir/provision/remote"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"weir/provision/process"
+	"weir/provision/machine/process"
 	"weir/testenv/golden"
 )
 

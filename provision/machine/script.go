@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/mount"
-	"weir/provision/properties"
+	"weir/provision/machine/mount"
+	"weir/provision/machine/properties"
 	"weir/provision/remote"
 )
 

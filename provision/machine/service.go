@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"weir/provision/properties"
+	"weir/provision/machine/properties"
 	"weir/provision/remote"
-	"weir/provision/reply"
+	"weir/provision/remote/reply"
 )
 
 // Service is a systemd unit that should be enabled and running. Its unit file is one of the state's Files.

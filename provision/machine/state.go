@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"regexp"
 
-	"weir/provision/mount"
+	"weir/provision/machine/mount"
 )
 
 // State is the desired state of one component on one machine. It is plain data, so it can be built, compared

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"weir/provision/process"
+	"weir/provision/machine/process"
 	"weir/provision/remote"
 )
 

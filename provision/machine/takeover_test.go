@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"weir/provision/process"
+	"weir/provision/machine/process"
 	"weir/provision/remote"
 	"weir/testenv/golden"
 )

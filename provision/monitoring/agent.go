@@ -6,10 +6,10 @@ import (
 	"slices"
 	"sync"
 
-	"weir/provision/address"
 	"weir/provision/kafka"
 	"weir/provision/machine"
 	"weir/provision/release"
+	"weir/provision/remote/address"
 )
 
 const (

@@ -4,10 +4,10 @@ import (
 	"slices"
 	"time"
 
-	"weir/provision/backup"
 	"weir/provision/component"
 	"weir/provision/connect"
 	"weir/provision/hdfs"
+	"weir/provision/job/backup"
 	"weir/provision/spark"
 )
 

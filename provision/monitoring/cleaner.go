@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"weir/provision/address"
-	"weir/provision/jvm"
 	"weir/provision/kafka"
+	"weir/provision/machine/jvm"
 	"weir/provision/remote"
+	"weir/provision/remote/address"
 )
 
 // The log cleaner's metrics. uncleanableMetric has a series for each log directory.

@@ -8,7 +8,7 @@ import (
 
 	"gopkg.in/yaml.v3"
 
-	"weir/provision/address"
+	"weir/provision/remote/address"
 )
 
 // fileHeader is the comment at the top of every generated file.

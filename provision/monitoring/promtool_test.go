@@ -15,9 +15,9 @@ import (
 
 	"gopkg.in/yaml.v3"
 
-	"weir/provision/backup"
 	"weir/provision/connect"
 	"weir/provision/hdfs"
+	"weir/provision/job/backup"
 	"weir/provision/spark"
 	"weir/testenv/child"
 )

@@ -9,7 +9,7 @@ import (
 	"gopkg.in/yaml.v3"
 
 	"weir/provision/machine"
-	"weir/provision/systemd"
+	"weir/provision/machine/systemd"
 )
 
 // Read reconstructs the non-default settings from a machine's files; it is the inverse of [Spec.States]. texts

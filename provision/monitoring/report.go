@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"time"
 
-	"weir/provision/jvm"
+	"weir/provision/machine/jvm"
 	"weir/provision/remote"
 )
 

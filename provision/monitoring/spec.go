@@ -9,11 +9,11 @@ import (
 	"strings"
 	"time"
 
-	"weir/provision/address"
+	"weir/provision/kafka/security/raftcert"
 	"weir/provision/machine"
+	"weir/provision/machine/systemd"
 	"weir/provision/problem"
-	"weir/provision/raftcert"
-	"weir/provision/systemd"
+	"weir/provision/remote/address"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"weir/provision/machine"
-	"weir/provision/reply"
+	"weir/provision/remote/reply"
 )
 
 // bootFile is a file that systemd-sysctl reads at boot. According to sysctl.d(5), files are read in name order

@@ -8,7 +8,7 @@ import (
 
 	"weir/provision/machine"
 	"weir/provision/remote"
-	"weir/provision/reply"
+	"weir/provision/remote/reply"
 )
 
 // check is one preflight check.

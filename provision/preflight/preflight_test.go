@@ -10,7 +10,7 @@ import (
 
 	"weir/provision/host"
 	"weir/provision/machine"
-	"weir/provision/mount"
+	"weir/provision/machine/mount"
 	"weir/provision/remote"
 )
 

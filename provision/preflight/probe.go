@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"weir/provision/machine"
-	"weir/provision/mount"
+	"weir/provision/machine/mount"
 	"weir/provision/remote"
-	"weir/provision/reply"
+	"weir/provision/remote/reply"
 )
 
 // probeResult holds the parsed output of the probe script. The output is untrusted: numbers and addresses are

@@ -12,7 +12,7 @@ import (
 
 	"weir/provision/machine"
 	"weir/provision/remote"
-	"weir/provision/reply"
+	"weir/provision/remote/reply"
 	"weir/testenv/golden"
 )
 

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"weir/provision/machine"
-	"weir/provision/parallel"
 	"weir/provision/remote"
-	"weir/provision/reply"
-	"weir/provision/timeout"
+	"weir/provision/remote/parallel"
+	"weir/provision/remote/reply"
+	"weir/provision/remote/timeout"
 )
 
 // Per-machine timeouts. They limit how long the user waits for an unresponsive machine, and are far longer than

@@ -12,7 +12,7 @@ import (
 	"weir/provision/machine"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 // healthy returns a fake machine that passes all checks.

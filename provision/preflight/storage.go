@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"weir/provision/machine"
-	"weir/provision/mount"
+	"weir/provision/machine/mount"
 )
 
 // File system types that can lose data or break a broker's assumptions.

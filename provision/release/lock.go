@@ -16,7 +16,7 @@ import (
 
 	"gopkg.in/yaml.v3"
 
-	"weir/provision/memo"
+	"weir/provision/machine/memo"
 )
 
 // Lock identifies a release and lists all of its items. Its YAML form is meant to be reviewed and committed.

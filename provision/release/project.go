@@ -14,7 +14,7 @@ import (
 
 	"github.com/google/renameio/v2"
 
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 )
 
 // LocksDir is the directory of a project that holds the lock files of releases that are not built into weir.

@@ -18,7 +18,7 @@ import (
 	"syscall"
 	"time"
 
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 // Dial connects to a machine, verifies its host key and authenticates. ctx applies only to dialing; the

@@ -24,7 +24,7 @@ import (
 
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
-	slower "weir/provision/timeout"
+	slower "weir/provision/remote/timeout"
 	"weir/testenv/child"
 )
 

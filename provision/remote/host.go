@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 // Host describes how to connect to a machine over SSH and how to become root on it.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/cenkalti/backoff/v5"
 
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 // noRoute returns the error from dialing a machine that is down.

@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 // directTimeout limits a direct connection attempt. An address on the same network responds within

@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"weir/provision/fleet"
-	"weir/provision/health"
+	"weir/provision/fleet/health"
+	"weir/provision/fleet/rollout"
 	"weir/provision/remote"
-	"weir/provision/rollout"
 )
 
 // Workers is the [fleet.Guard] of a running Spark cluster. Before a worker stops, it checks that the

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"weir/provision/jvm"
-	"weir/provision/rollout"
+	"weir/provision/fleet/rollout"
+	"weir/provision/machine/jvm"
 )
 
 // console is a dialer that connects to a local fake master, regardless of the address.

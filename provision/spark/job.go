@@ -8,13 +8,13 @@ import (
 	"strconv"
 
 	"weir/provision/job"
-	"weir/provision/jvm"
-	"weir/provision/layout"
 	"weir/provision/machine"
+	"weir/provision/machine/jvm"
+	"weir/provision/machine/layout"
+	"weir/provision/machine/properties"
+	"weir/provision/machine/systemd"
 	"weir/provision/problem"
-	"weir/provision/properties"
 	"weir/provision/release"
-	"weir/provision/systemd"
 )
 
 // Job describes a Spark application. Its driver runs as a systemd service on a machine that has Spark

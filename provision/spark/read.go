@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"weir/provision/machine"
-	"weir/provision/properties"
-	"weir/provision/systemd"
+	"weir/provision/machine/properties"
+	"weir/provision/machine/systemd"
 )
 
 // Read is the inverse of [States] for one machine. It returns a spec with Cores, Memory and Config set, and

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"sync"
 
-	"weir/provision/properties"
+	"weir/provision/machine/properties"
 	"weir/provision/release"
 )
 

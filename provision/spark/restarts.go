@@ -4,10 +4,10 @@ import (
 	"context"
 	"net"
 
-	"weir/provision/health"
+	"weir/provision/fleet/health"
+	"weir/provision/fleet/rollout"
 	"weir/provision/inventory"
-	"weir/provision/jvm"
-	"weir/provision/rollout"
+	"weir/provision/machine/jvm"
 )
 
 // Restarts provides the health gates for a rolling restart without a configuration change. Unlike the gates for

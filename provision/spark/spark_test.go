@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"weir/provision/jvm"
 	"weir/provision/machine"
+	"weir/provision/machine/jvm"
 	"weir/testenv/golden"
 )
 

@@ -14,11 +14,11 @@ import (
 	"fmt"
 	"slices"
 
-	"weir/provision/address"
-	"weir/provision/jvm"
-	"weir/provision/layout"
+	"weir/provision/machine/jvm"
+	"weir/provision/machine/layout"
+	"weir/provision/machine/systemd"
 	"weir/provision/problem"
-	"weir/provision/systemd"
+	"weir/provision/remote/address"
 )
 
 // The systemd units: one master, and a worker on each machine that runs executors.

@@ -6,10 +6,10 @@ import (
 	"strconv"
 	"strings"
 
-	"weir/provision/address"
-	"weir/provision/jvm"
 	"weir/provision/machine"
-	"weir/provision/systemd"
+	"weir/provision/machine/jvm"
+	"weir/provision/machine/systemd"
+	"weir/provision/remote/address"
 )
 
 // freeBytes is the disk space required for the executors' spill files and the jobs' jars.

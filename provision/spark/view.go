@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"weir/provision/jvm"
+	"weir/provision/machine/jvm"
 	"weir/provision/remote"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"weir/provision/component"
 	"weir/provision/inventory"
-	"weir/provision/layout"
+	"weir/provision/machine/layout"
 )
 
 // Descriptor describes the ensemble. It has no release, because it runs from Kafka's.

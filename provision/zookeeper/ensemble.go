@@ -9,12 +9,12 @@ import (
 
 	"github.com/cenkalti/backoff/v5"
 
-	"weir/provision/address"
 	"weir/provision/fleet"
-	"weir/provision/health"
-	"weir/provision/parallel"
+	"weir/provision/fleet/health"
+	"weir/provision/fleet/rollout"
 	"weir/provision/remote"
-	"weir/provision/rollout"
+	"weir/provision/remote/address"
+	"weir/provision/remote/parallel"
 )
 
 // Ensemble is the [fleet.Guard] of a running ensemble. It is safe for concurrent use.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"weir/provision/rollout"
+	"weir/provision/fleet/rollout"
 )
 
 var errDown error = syscall.ECONNREFUSED

@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/address"
-	"weir/provision/health"
-	"weir/provision/hint"
+	"weir/provision/fleet/health"
+	"weir/provision/fleet/rollout"
+	"weir/provision/message/hint"
 	"weir/provision/remote"
-	"weir/provision/rollout"
-	"weir/provision/timeout"
+	"weir/provision/remote/address"
+	"weir/provision/remote/timeout"
 )
 
 // DepartingMember is a member that is no longer declared.

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"weir/provision/remote"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 const (

@@ -9,10 +9,10 @@ import (
 	"strconv"
 	"strings"
 
-	"weir/provision/layout"
 	"weir/provision/machine"
-	"weir/provision/properties"
-	"weir/provision/systemd"
+	"weir/provision/machine/layout"
+	"weir/provision/machine/properties"
+	"weir/provision/machine/systemd"
 )
 
 // serverLine matches a server.N line as States writes it, and captures the ID, the address and both ports.

@@ -4,9 +4,9 @@ import (
 	"reflect"
 	"testing"
 
-	"weir/provision/jvm"
-	"weir/provision/layout"
 	"weir/provision/machine"
+	"weir/provision/machine/jvm"
+	"weir/provision/machine/layout"
 )
 
 func readable(change func(*Spec)) Spec {

@@ -13,11 +13,11 @@ import (
 	"fmt"
 	"strconv"
 
-	"weir/provision/address"
-	"weir/provision/jvm"
-	"weir/provision/layout"
 	"weir/provision/machine"
-	"weir/provision/properties"
+	"weir/provision/machine/jvm"
+	"weir/provision/machine/layout"
+	"weir/provision/machine/properties"
+	"weir/provision/remote/address"
 )
 
 // Unit is the name of a member's systemd unit.

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"time"
 
-	"weir/provision/address"
 	"weir/provision/machine"
-	"weir/provision/systemd"
+	"weir/provision/machine/systemd"
+	"weir/provision/remote/address"
 )
 
 // Resource requirements and limits of a member.

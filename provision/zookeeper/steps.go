@@ -12,12 +12,12 @@ import (
 
 	"github.com/cenkalti/backoff/v5"
 
-	"weir/provision/address"
 	"weir/provision/fleet"
-	"weir/provision/hint"
 	"weir/provision/machine"
-	"weir/provision/parallel"
+	"weir/provision/message/hint"
 	"weir/provision/remote"
+	"weir/provision/remote/address"
+	"weir/provision/remote/parallel"
 )
 
 // Steps returns the steps that bring the ensemble to its declared membership; see [path]. It keeps empty

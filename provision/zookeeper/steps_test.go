@@ -13,9 +13,9 @@ import (
 	"strings"
 	"testing"
 
-	"weir/provision/jvm"
-	"weir/provision/layout"
 	"weir/provision/machine"
+	"weir/provision/machine/jvm"
+	"weir/provision/machine/layout"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
 )

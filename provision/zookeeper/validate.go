@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"strings"
 
-	"weir/provision/address"
-	"weir/provision/configdef"
+	"weir/provision/kafka/configdef"
+	"weir/provision/machine/systemd"
 	"weir/provision/problem"
-	"weir/provision/systemd"
+	"weir/provision/remote/address"
 )
 
 // maxID is the largest myid, because ZooKeeper stores it in one byte of the session ID.

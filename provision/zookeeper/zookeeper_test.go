@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"weir/provision/jvm"
-	"weir/provision/layout"
 	"weir/provision/machine"
+	"weir/provision/machine/jvm"
+	"weir/provision/machine/layout"
 	"weir/testenv/golden"
 )
 

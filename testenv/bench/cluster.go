@@ -7,9 +7,9 @@ import (
 
 	"weir/provision/fleet"
 	"weir/provision/host"
-	"weir/provision/jvm"
 	"weir/provision/kafka"
 	"weir/provision/machine"
+	"weir/provision/machine/jvm"
 	"weir/provision/remote"
 	"weir/provision/zookeeper"
 	"weir/testenv"

@@ -13,7 +13,7 @@ import (
 	"weir/provision/kafka"
 	kafkacluster "weir/provision/kafka/cluster"
 	"weir/provision/remote"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 	"weir/provision/zookeeper"
 )
 

@@ -12,9 +12,9 @@ import (
 
 	"github.com/IBM/sarama"
 
+	"weir/provision/fleet/rollout"
 	"weir/provision/inventory"
 	"weir/provision/remote"
-	"weir/provision/rollout"
 )
 
 const (

@@ -21,13 +21,13 @@ import (
 	"weir/provision/connect/connector"
 	"weir/provision/connect/lag"
 	"weir/provision/connect/workerplugin"
-	"weir/provision/jvm"
 	"weir/provision/kafka"
-	"weir/provision/layout"
 	"weir/provision/machine"
-	"weir/provision/properties"
+	"weir/provision/machine/jvm"
+	"weir/provision/machine/layout"
+	"weir/provision/machine/properties"
+	"weir/provision/machine/systemd"
 	"weir/provision/release"
-	"weir/provision/systemd"
 	"weir/testenv/child"
 )
 

@@ -18,7 +18,7 @@ import (
 
 	"weir/provision/kafka"
 	kafkacluster "weir/provision/kafka/cluster"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 	"weir/testenv"
 )
 

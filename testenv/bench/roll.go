@@ -15,7 +15,7 @@ import (
 
 	"weir/provision/kafka"
 	kafkacluster "weir/provision/kafka/cluster"
-	"weir/provision/kafka/receipt"
+	"weir/provision/kafka/procedure/receipt"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"weir/provision/certificate"
+	"weir/provision/kafka/security/certificate"
 )
 
 // securitySent is the number of messages per producer run.

@@ -26,8 +26,8 @@ import (
 	"github.com/pavlo-v-chernykh/keystore-go/v4"
 	"software.sslmate.com/src/go-pkcs12"
 
-	"weir/provision/broker"
 	"weir/provision/kafka"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/release"
 	"weir/provision/remote"
 	"weir/testenv"
@@ -265,12 +265,12 @@ func (s *confluentCluster) client(t *testing.T, user, password string) *sarama.C
 		roots.AddCert(s.caCert)
 		c.Net.TLS.Enable, c.Net.TLS.Config = true, &tls.Config{RootCAs: roots, Certificates: []tls.Certificate{{Certificate: [][]byte{own.Raw}, PrivateKey: key}}}
 	case "PLAIN":
-		if err := (broker.Login{User: user, Password: password, Mechanism: "SCRAM-SHA-512", Authority: string(trusted)}).Apply(c); err != nil {
+		if err := (adminapi.Login{User: user, Password: password, Mechanism: "SCRAM-SHA-512", Authority: string(trusted)}).Apply(c); err != nil {
 			t.Fatal(err)
 		}
 		c.Net.SASL.Mechanism = sarama.SASLTypePlaintext
 	default:
-		if err := (broker.Login{User: user, Password: password, Mechanism: s.mechanism, Authority: string(trusted)}).Apply(c); err != nil {
+		if err := (adminapi.Login{User: user, Password: password, Mechanism: s.mechanism, Authority: string(trusted)}).Apply(c); err != nil {
 			t.Fatal(err)
 		}
 	}

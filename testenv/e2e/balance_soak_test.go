@@ -12,9 +12,9 @@ import (
 	"github.com/IBM/sarama"
 
 	"weir/ops/opstest"
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 	work "weir/provision/machine"
-	"weir/provision/runlog"
+	"weir/provision/workstation/runlog"
 )
 
 // fillTopic creates a topic and writes the given number of 1 KB records, spread evenly across its partitions.
@@ -140,7 +140,7 @@ func TestUp_RebalancesWhenScaling_Soak(t *testing.T) {
 				t.Fatalf("ops up: %v\n%s", err, leaves.res.String())
 			}
 		case <-time.After(time.Second):
-			value, err := describeSetting(admin, sarama.BrokerResource, fmt.Sprint(len(after)-1), broker.Cordoned)
+			value, err := describeSetting(admin, sarama.BrokerResource, fmt.Sprint(len(after)-1), adminapi.Cordoned)
 			cordoned = cordoned || err == nil && value == "*"
 		}
 	}

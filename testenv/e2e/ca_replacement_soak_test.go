@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"weir/provision/certificate"
+	"weir/provision/kafka/security/certificate"
 	"weir/testenv"
 )
 

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"weir/provision/certificate"
 	"weir/provision/kafka"
+	"weir/provision/kafka/security/certificate"
 )
 
 // The CA is rotated while an mTLS client produces. Step 2 is killed after its first restart, and ops up completes it.

@@ -12,7 +12,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 
 	"weir/infra/weir"
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 )
 
 // A user can have two passwords, so the second rotation succeeds only if the first password was revoked.
@@ -63,10 +63,10 @@ func TestComponent_RotatesPassword_Soak(t *testing.T) {
 	up("the-third-password")
 	third := s.login(t, s.name, "shop")
 	for _, c := range []struct {
-		login    broker.Login
+		login    adminapi.Login
 		password string
 		want     error
-	}{{first, "the-first-password", broker.ErrWrongPassword}, {second, "the-second-password", nil}, {third, "the-third-password", nil}} {
+	}{{first, "the-first-password", adminapi.ErrWrongPassword}, {second, "the-second-password", nil}, {third, "the-third-password", nil}} {
 		if c.login.Password != c.password {
 			t.Errorf("ops user credentials exported the password %q, want %q", c.login.Password, c.password)
 		}

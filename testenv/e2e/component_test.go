@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 	"weir/testenv"
 )
 
@@ -65,7 +65,7 @@ func (s shell) loadFromOutputs(t *testing.T) *load {
 		t.Fatal(err)
 	}
 	config, shop := loadConfig(), outputs.Users["shop"]
-	if err := (broker.Login{User: "shop", Password: shop.Password, Mechanism: shop.Mechanism, Authority: outputs.CACertificate}).Apply(config); err != nil {
+	if err := (adminapi.Login{User: "shop", Password: shop.Password, Mechanism: shop.Mechanism, Authority: outputs.CACertificate}).Apply(config); err != nil {
 		t.Fatal(err)
 	}
 	wantNone(t, s.must(t, 0, "pulumi stack export").stdout, shop.Password, "PRIVATE KEY")

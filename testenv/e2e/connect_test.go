@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"weir/provision/certificate"
 	"weir/provision/connect/rest"
+	"weir/provision/kafka/security/certificate"
 )
 
 const (

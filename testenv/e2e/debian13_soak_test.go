@@ -12,11 +12,11 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/certificate"
+	"weir/provision/fleet/rollout"
 	"weir/provision/kafka/kafkatest"
+	"weir/provision/kafka/security/certificate"
 	"weir/provision/remote"
-	"weir/provision/rollout"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 	"weir/testenv/child"
 )
 

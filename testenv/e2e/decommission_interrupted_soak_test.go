@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	provision "weir/provision/machine"
-	"weir/provision/runlog"
+	"weir/provision/workstation/runlog"
 	"weir/testenv"
 )
 

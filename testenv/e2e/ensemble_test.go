@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"weir/provision/fleet"
-	"weir/provision/jvm"
 	"weir/provision/kafka"
 	provision "weir/provision/machine"
+	"weir/provision/machine/jvm"
 	"weir/provision/release"
 	"weir/provision/remote"
 	"weir/provision/zookeeper"

@@ -13,7 +13,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/kafka/expiry"
+	"weir/provision/kafka/data/expiry"
 	"weir/testenv"
 )
 

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"testing"
 
-	"weir/provision/rollout"
-	"weir/provision/runlog"
+	"weir/provision/fleet/rollout"
+	"weir/provision/workstation/runlog"
 	"weir/testenv"
 )
 

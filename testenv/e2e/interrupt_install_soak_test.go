@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
-	"weir/provision/rollout"
-	"weir/provision/runlog"
+	"weir/provision/fleet/rollout"
+	"weir/provision/workstation/runlog"
 	"weir/testenv"
 )
 

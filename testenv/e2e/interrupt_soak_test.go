@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"weir/provision/runlog"
+	"weir/provision/workstation/runlog"
 	"weir/testenv"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/IBM/sarama"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 )
 
 // testKafka4Features checks how ops handles classic, share and streams groups, records that were deleted before
@@ -83,7 +83,7 @@ func joinStreamsGroup(t *testing.T, address, group, topic string) {
 	request.ProcessID = new("process-1")
 	request.ActiveTasks, request.StandbyTasks, request.WarmupTasks = []kmsg.TaskIDs{}, []kmsg.TaskIDs{}, []kmsg.TaskIDs{}
 	request.Topology = &kmsg.StreamsGroupHeartbeatRequestTopology{Subtopologies: []kmsg.StreamsGroupHeartbeatRequestTopologySubtopology{{SubtopologyID: "0", SourceTopics: []string{topic}}}}
-	resp, err := broker.Access{Client: "test", Version: sarama.V4_3_1_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}.Exchange(t.Context(), address, request)
+	resp, err := adminapi.Access{Client: "test", Version: sarama.V4_3_1_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}.Exchange(t.Context(), address, request)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 	"weir/testenv"
 )
 
@@ -163,7 +163,7 @@ func testKRaft_Lifecycle(t *testing.T) {
 				t.Errorf("%s has %d replicas on its second disk, and had %d before they were balanced", k.machines[i].Name, n, had[i])
 			}
 		}
-		wantAll(t, k.mustOps(t, 0, "config", "get", "broker", "0", broker.DiskRate, "--stack", kraftStack).stdout, "default")
+		wantAll(t, k.mustOps(t, 0, "config", "get", "broker", "0", adminapi.DiskRate, "--stack", kraftStack).stdout, "default")
 	})
 
 	l.finish(t)

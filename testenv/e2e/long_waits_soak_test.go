@@ -11,8 +11,8 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
-	"weir/provision/progress"
+	"weir/provision/fleet/progress"
+	"weir/provision/kafka/client/adminapi"
 	"weir/testenv"
 )
 
@@ -73,7 +73,7 @@ func (c reassignCluster) throttleLeaders(t *testing.T, bytesPerSecond int) {
 	t.Helper()
 	rate := sarama.IncrementalAlterConfigsEntry{Operation: sarama.IncrementalAlterConfigsOperationSet, Value: new(fmt.Sprint(bytesPerSecond))}
 	for _, id := range []string{"1", "2"} {
-		if err := c.admin(t).IncrementalAlterConfig(sarama.BrokerResource, id, map[string]sarama.IncrementalAlterConfigsEntry{broker.LeaderRate: rate}, false); err != nil {
+		if err := c.admin(t).IncrementalAlterConfig(sarama.BrokerResource, id, map[string]sarama.IncrementalAlterConfigsEntry{adminapi.LeaderRate: rate}, false); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 	"weir/testenv"
 )
 
@@ -115,7 +115,7 @@ func TestMaintenance_Soak(t *testing.T) {
 	run("other_commands", func(t *testing.T) {
 		c.run(t, 0, "balance --yes")
 		wantAll(t, c.run(t, 0, "doctor"), "ops maintenance disable --stack "+c.stack+" k-3")
-		if out := c.run(t, 0, "drift") + c.run(t, 0, "config get broker 1"); strings.Contains(out, broker.DemotionPrefix) {
+		if out := c.run(t, 0, "drift") + c.run(t, 0, "config get broker 1"); strings.Contains(out, adminapi.DemotionPrefix) {
 			t.Error("the record appears as a setting")
 		}
 		c.run(t, 0, "roll --yes")

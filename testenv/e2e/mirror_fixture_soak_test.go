@@ -17,8 +17,8 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
 	"weir/provision/connect/mirror"
+	"weir/provision/kafka/client/adminapi"
 )
 
 // kafkaEnd reads and changes one end of a mirror without weir's code.
@@ -43,7 +43,7 @@ func check(t *testing.T, err error) {
 	}
 }
 
-func newKafkaEnd(t *testing.T, address string, login *broker.Login) kafkaEnd {
+func newKafkaEnd(t *testing.T, address string, login *adminapi.Login) kafkaEnd {
 	e := kafkaEnd{shopClient: newShopClient(t, address, login)}
 	e.config.Producer.Partitioner, e.config.Producer.MaxMessageBytes = sarama.NewManualPartitioner, 8<<20
 	e.client = must(sarama.NewClient(e.brokers, e.config))(t)
@@ -225,7 +225,7 @@ func newMirrorLab(t *testing.T) *mirrorLab {
 	m.next.run(t, 0, "user", "credentials", "auditor")
 	ca := m.next.ca(t, m.next.name).Certificate
 	m.source = newKafkaEnd(t, m.old.machines[0].Address+":9092", nil)
-	m.target = newKafkaEnd(t, m.next.machines[0].Address+":9096", &broker.Login{User: "shop", Password: mirrorPassword, Mechanism: "SCRAM-SHA-512", Authority: ca})
+	m.target = newKafkaEnd(t, m.next.machines[0].Address+":9096", &adminapi.Login{User: "shop", Password: mirrorPassword, Mechanism: "SCRAM-SHA-512", Authority: ca})
 	return m
 }
 

@@ -12,8 +12,8 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
 	"weir/provision/connect/mirror"
+	"weir/provision/kafka/client/adminapi"
 )
 
 const (
@@ -40,7 +40,7 @@ type shopClient struct {
 	config  *sarama.Config
 }
 
-func newShopClient(t *testing.T, address string, login *broker.Login) shopClient {
+func newShopClient(t *testing.T, address string, login *adminapi.Login) shopClient {
 	config := loadConfig()
 	config.Consumer.IsolationLevel = sarama.ReadCommitted
 	config.Consumer.Offsets.Initial = sarama.OffsetOldest
@@ -195,7 +195,7 @@ func (m *clusterPair) migrate(t *testing.T) {
 	m.read.await(t, 1000)
 	topics := m.old.run(t, 0, "topic", "list", "--internal", "-o", "json").stdout
 	m.next.up(t, 0, m.base+m.fromOld)
-	login := broker.Login{User: "shop", Password: mirrorPassword, Mechanism: "SCRAM-SHA-512", Authority: m.next.ca(t, m.next.name).Certificate}
+	login := adminapi.Login{User: "shop", Password: mirrorPassword, Mechanism: "SCRAM-SHA-512", Authority: m.next.ca(t, m.next.name).Certificate}
 	m.atNext = newShopClient(t, m.next.machines[0].Address+":9096", &login)
 	m.next.awaitMirror(t, "translated offsets", translated)
 	wantAll(t, m.next.run(t, 10, "mirror", "status", "--require-safe").stdout, "producers are still writing to orders", "consumers of billing are still running")

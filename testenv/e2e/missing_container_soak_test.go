@@ -11,8 +11,8 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
 	"weir/provision/kafka"
+	"weir/provision/kafka/client/adminapi"
 	"weir/testenv"
 )
 
@@ -30,7 +30,7 @@ func TestProcedures_ResumeWithMissingContainer_Soak(t *testing.T) {
 		}
 	}
 	step(t, "role change", func(t *testing.T) {
-		access := broker.Access{Client: "test", Version: sarama.V3_9_2_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}
+		access := adminapi.Access{Client: "test", Version: sarama.V3_9_2_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}
 		joined := func(ctx context.Context) bool {
 			ids, err := voters(ctx, access, c.address(2, 9092))
 			return err == nil && slices.Contains(ids, 3004)

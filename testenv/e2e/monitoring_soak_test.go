@@ -13,7 +13,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/monitoring"
 )
 
@@ -105,8 +105,8 @@ func (c securedCluster) hammer(t *testing.T) (stop func()) {
 	}
 	config := loadConfig()
 	config.Net.TLS.Enable, config.Net.TLS.Config = true, clientTLSConfig(t, own, issued)
-	access := broker.Access{Client: "a test", Version: sarama.V3_9_0_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}
-	wrong := broker.Login{User: "shop", Password: "guessed", Mechanism: sarama.SASLTypeSCRAMSHA512, Authority: own.Certificate}
+	access := adminapi.Access{Client: "a test", Version: sarama.V3_9_0_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}
+	wrong := adminapi.Login{User: "shop", Password: "guessed", Mechanism: sarama.SASLTypeSCRAMSHA512, Authority: own.Certificate}
 
 	ended := make(chan struct{})
 	var all sync.WaitGroup

@@ -13,7 +13,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 	"weir/testenv"
 )
 
@@ -46,7 +46,7 @@ const (
 func TestPlacement_Soak(t *testing.T) {
 	c := startBrokers(t, "placement", placementNet, placementConfig)
 	t.Run("partitions_during_move", c.refusesPartitionsDuringMove)
-	t.Run("drained_broker", func(t *testing.T) { c.keepsDrainedBrokerEmpty(t, broker.AllLogDirs) })
+	t.Run("drained_broker", func(t *testing.T) { c.keepsDrainedBrokerEmpty(t, adminapi.AllLogDirs) })
 	t.Run("lost_record", c.restoresWithoutRecord)
 	t.Run("legacy_record", c.readsLegacyRecord)
 	t.Run("standing_throttle", c.keepsStandingThrottle)
@@ -133,7 +133,7 @@ func (c reassignCluster) keepsDrainedBrokerEmpty(t *testing.T, cordon string) {
 	c.run(t, 0, "maintenance enable k-4 --reason bad-disk --yes")
 	drain := c.start(t, "drain 4 --throttle 1 --yes")
 	drain.until(t, "the move has begun", reassigning(admin, "large"))
-	wantNone(t, c.run(t, 0, "drift"), broker.Cordoned)
+	wantNone(t, c.run(t, 0, "drift"), adminapi.Cordoned)
 	drain.wait(t, 0)
 
 	check(t, c.write(c.stack, c.config+placementTopic))
@@ -166,7 +166,7 @@ func (c reassignCluster) restoresWithoutRecord(t *testing.T) {
 	admin := c.admin(t)
 	c.run(t, 0, "maintenance enable k-3 --yes")
 	for name := range clusterWide(t, admin) {
-		if strings.HasPrefix(name, broker.DemotionPrefix) {
+		if strings.HasPrefix(name, adminapi.DemotionPrefix) {
 			setClusterWide(t, admin, name, "")
 		}
 	}
@@ -193,18 +193,18 @@ func (c reassignCluster) keepsStandingThrottle(t *testing.T) {
 		return all
 	}
 	admin, before, config := c.admin(t), pids(), c.config+placementTopic
-	check(t, c.write(c.stack, strings.Replace(config, "config: {log", "config: {"+broker.FollowerRate+": "+rate+", log", 1)))
+	check(t, c.write(c.stack, strings.Replace(config, "config: {log", "config: {"+adminapi.FollowerRate+": "+rate+", log", 1)))
 	c.run(t, 0, "up --yes")
 	c.create(t, "throttled", 1, []int32{1})
 	c.run(t, 0, "topic reassign throttled --to 2 --yes")
 	wantAll(t, c.run(t, 0, "topic reassign --remove-throttles --yes"), "no throttles found")
 	c.run(t, 0, "drift")
-	if got := clusterWide(t, admin)[broker.FollowerRate]; got != rate {
+	if got := clusterWide(t, admin)[adminapi.FollowerRate]; got != rate {
 		t.Errorf("the rate is %q, want %s", got, rate)
 	}
 	check(t, c.write(c.stack, config))
 	c.run(t, 0, "up --yes")
-	if got := clusterWide(t, admin)[broker.FollowerRate]; got != "" || pids() != before {
+	if got := clusterWide(t, admin)[adminapi.FollowerRate]; got != "" || pids() != before {
 		t.Errorf("the rate is %q after its removal, or a broker has restarted", got)
 	}
 }
@@ -232,7 +232,7 @@ func (c reassignCluster) rebuildSurvivesVerify(t *testing.T) {
 	on(t, testenv.Machine{Stack: c.stack, Name: "k-3"}, emptyDisk)
 	repair := c.start(t, "repair --yes --no-verify")
 	listed := func() bool {
-		return must(broker.SettingsOf(first, broker.Topic("rebuilt"), broker.FollowerReplicas))(t)[0].Value != ""
+		return must(adminapi.SettingsOf(first, adminapi.Topic("rebuilt"), adminapi.FollowerReplicas))(t)[0].Value != ""
 	}
 	repair.until(t, "broker 3 copies with a throttle", func() bool {
 		return listed() && len(must(first.GetMetadata(sarama.NewMetadataRequest(sarama.V2_4_0_0, nil)))(t).Brokers) == 4
@@ -244,7 +244,7 @@ func (c reassignCluster) rebuildSurvivesVerify(t *testing.T) {
 	wantAll(t, c.kafkaTool(t, "kafka-reassign-partitions.sh", "--verify --reassignment-json-file /tmp/moves.json"), "Clearing topic-level throttles")
 	eventuallyWithin(t, time.Minute, "the list is restored", listed)
 	on(t, testenv.Machine{Stack: c.stack, Name: "k-3"}, "iptables -w -D"+block)
-	c.run(t, 0, "config set broker all "+broker.FollowerRate+"=50000000 --yes")
+	c.run(t, 0, "config set broker all "+adminapi.FollowerRate+"=50000000 --yes")
 	repair.wait(t, 0)
 	admin := c.admin(t)
 	eventually(t, "the rebuild leaves no setting", func() bool { return len(clusterWide(t, admin)) == 0 && !listed() })

@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	provision "weir/provision/machine"
-	"weir/provision/properties"
+	"weir/provision/machine/properties"
+	"weir/provision/machine/systemd"
 	"weir/provision/remote"
-	"weir/provision/systemd"
 )
 
 // specialValues holds values with characters that are special to a shell, systemd or a properties file. NUL is

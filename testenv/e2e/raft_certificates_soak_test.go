@@ -18,9 +18,9 @@ import (
 	"testing"
 	"time"
 
-	"weir/provision/broker"
-	"weir/provision/certificate"
 	"weir/provision/kafka"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/security/certificate"
 	"weir/testenv"
 )
 
@@ -337,9 +337,9 @@ func TestSoakRaftCertificates_MissedDeadline(t *testing.T) {
 
 	t.Run("sets a password", func(t *testing.T) {
 		c.pipe(t, "example\n", "user", "password", "shop", "--yes")
-		client := broker.Access{Client: "test", Version: kafka.VersionOrDefault("4.4.0").Protocol, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}
+		client := adminapi.Access{Client: "test", Version: kafka.VersionOrDefault("4.4.0").Protocol, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}
 		eventually(t, "the user authenticates", func() bool {
-			return client.LogIn(t.Context(), "172.30.140.11:9094", broker.Login{User: "shop", Password: "example", Mechanism: "SCRAM-SHA-512", Authority: c.ca.Certificate}) == nil
+			return client.LogIn(t.Context(), "172.30.140.11:9094", adminapi.Login{User: "shop", Password: "example", Mechanism: "SCRAM-SHA-512", Authority: c.ca.Certificate}) == nil
 		})
 	})
 	t.Run("restores the quorum", func(t *testing.T) {

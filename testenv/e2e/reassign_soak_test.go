@@ -18,7 +18,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 	"weir/testenv"
 )
 
@@ -248,14 +248,14 @@ func reassigning(admin sarama.ClusterAdmin, topic string) func() bool {
 
 func cordonOf(t *testing.T, admin sarama.ClusterAdmin, id int32) string {
 	t.Helper()
-	return must(describeSetting(admin, sarama.BrokerResource, fmt.Sprint(id), broker.Cordoned))(t)
+	return must(describeSetting(admin, sarama.BrokerResource, fmt.Sprint(id), adminapi.Cordoned))(t)
 }
 
 // cordon cordons log directories until the end of the test.
 func cordon(t *testing.T, admin sarama.ClusterAdmin, id int32, dirs string) {
 	t.Helper()
 	alter := func(entry sarama.IncrementalAlterConfigsEntry) {
-		if err := admin.IncrementalAlterConfig(sarama.BrokerResource, fmt.Sprint(id), map[string]sarama.IncrementalAlterConfigsEntry{broker.Cordoned: entry}, false); err != nil {
+		if err := admin.IncrementalAlterConfig(sarama.BrokerResource, fmt.Sprint(id), map[string]sarama.IncrementalAlterConfigsEntry{adminapi.Cordoned: entry}, false); err != nil {
 			t.Error(err)
 		}
 	}
@@ -285,7 +285,7 @@ func (c reassignCluster) readsForeignTimestamps(t *testing.T) {
 func (c reassignCluster) keepsDeclaredThrottles(t *testing.T) {
 	wantAll(t, c.run(t, 0, "topic reassign slow --to 1,2 --yes"), "batch 1 of 1 complete: moved")
 	wantAll(t, c.run(t, 0, "topic reassign --remove-throttles --yes"), "no throttles found")
-	wantAll(t, c.run(t, 0, "topic describe slow"), "matches the stack file", broker.LeaderReplicas+"=*", broker.FollowerReplicas+"=*")
+	wantAll(t, c.run(t, 0, "topic describe slow"), "matches the stack file", adminapi.LeaderReplicas+"=*", adminapi.FollowerReplicas+"=*")
 }
 
 func (c reassignCluster) respectsCordons(t *testing.T) {

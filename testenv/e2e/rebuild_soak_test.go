@@ -15,7 +15,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 	"weir/testenv"
 )
 
@@ -110,7 +110,7 @@ func (c reassignCluster) rebuildState(t *testing.T, admin sarama.ClusterAdmin) (
 		}
 		return found[0].Configs[0].Value
 	}
-	return leads, lags, value(sarama.BrokerResource, "1", broker.FollowerRate), value(sarama.TopicResource, "big", broker.FollowerReplicas)
+	return leads, lags, value(sarama.BrokerResource, "1", adminapi.FollowerRate), value(sarama.TopicResource, "big", adminapi.FollowerReplicas)
 }
 
 func (c reassignCluster) wantRebuilt(t *testing.T) {
@@ -204,8 +204,8 @@ func (c reassignCluster) rebuildIsRaisedAndResumed(t *testing.T, m testenv.Machi
 		return b.output()
 	}
 	wantAll(t, output("status"), "the rebuild of broker 3 has not finished", "throttled to ")
-	wantNone(t, output("doctor")+output("drift"), "leftover", "preferred leader", broker.FollowerReplicas)
-	c.run(t, 0, "config set broker all "+broker.FollowerRate+"=50000000 --yes")
+	wantNone(t, output("doctor")+output("drift"), "leftover", "preferred leader", adminapi.FollowerReplicas)
+	c.run(t, 0, "config set broker all "+adminapi.FollowerRate+"=50000000 --yes")
 	wantAll(t, c.run(t, 0, "up --yes --no-verify"), "1 to change; 1 step on the cluster")
 	c.wantRebuilt(t)
 }

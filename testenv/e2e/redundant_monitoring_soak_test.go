@@ -18,8 +18,8 @@ import (
 	"testing"
 	"time"
 
-	"weir/provision/address"
 	"weir/provision/monitoring"
+	"weir/provision/remote/address"
 	"weir/testenv"
 )
 

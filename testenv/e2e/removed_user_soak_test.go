@@ -10,7 +10,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 	"weir/testenv"
 )
 
@@ -60,8 +60,8 @@ func TestSecurity_RemovedUsersRegainNothing_Soak(t *testing.T) {
 		t.Errorf("the removed user's certificate: got %v, want %v", err, errNotAllowed)
 	}
 	current, brokers := p.login(t, stack, "shop"), []string{"172.30.11.11:9096"}
-	earlier := broker.Login{User: "shop", Password: "earlier", Mechanism: sarama.SASLTypeSCRAMSHA256, Authority: current.Authority}
-	if err := authenticateAll(t.Context(), earlier, brokers); !errors.Is(err, broker.ErrWrongPassword) {
+	earlier := adminapi.Login{User: "shop", Password: "earlier", Mechanism: sarama.SASLTypeSCRAMSHA256, Authority: current.Authority}
+	if err := authenticateAll(t.Context(), earlier, brokers); !errors.Is(err, adminapi.ErrWrongPassword) {
 		t.Errorf("the earlier password: got %v, want it to be rejected", err)
 	}
 	if err := authenticateAll(t.Context(), current, brokers); err != nil {

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"weir/provision/certificate"
 	"weir/provision/kafka"
+	"weir/provision/kafka/security/certificate"
 )
 
 const (

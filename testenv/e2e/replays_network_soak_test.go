@@ -9,8 +9,8 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
 	"weir/provision/kafka"
+	"weir/provision/kafka/client/adminapi"
 )
 
 // TestReplay_NetworkFaults_Soak replays scenarios of the simulator on one cluster, and checks what the model assumes about them.
@@ -30,8 +30,8 @@ func TestReplay_NetworkFaults_Soak(t *testing.T) {
 
 // listedBrokers returns the number of brokers in the metadata of the broker on a machine, or 0 if it does not respond.
 func (c procedureCluster) listedBrokers(t *testing.T, n int) int {
-	count, _ := broker.WithConn(t.Context(), loadConfig(), c.address(n, 9092), func(b *sarama.Broker) (int, error) {
-		metadata, err := b.GetMetadata(broker.MetadataWithoutTopics(sarama.V3_9_2_0))
+	count, _ := adminapi.WithConn(t.Context(), loadConfig(), c.address(n, 9092), func(b *sarama.Broker) (int, error) {
+		metadata, err := b.GetMetadata(adminapi.MetadataWithoutTopics(sarama.V3_9_2_0))
 		if err != nil {
 			return 0, err
 		}

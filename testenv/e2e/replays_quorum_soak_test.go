@@ -14,8 +14,8 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
 	"weir/provision/kafka"
+	"weir/provision/kafka/client/adminapi"
 )
 
 // These tests replay the counterexamples that TestEnumeration in package quorum found, on real nodes.
@@ -129,8 +129,8 @@ func (r quorumReplay) roll(t *testing.T, l roleLayout) {
 }
 
 // voters returns the voters that the first responding broker reports, or nil if none responds.
-func (r quorumReplay) voters(ctx context.Context) []broker.QuorumReplica {
-	access := broker.Access{Client: "test", Version: sarama.V3_9_2_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}
+func (r quorumReplay) voters(ctx context.Context) []adminapi.QuorumReplica {
+	access := adminapi.Access{Client: "test", Version: sarama.V3_9_2_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}
 	for _, address := range r.records.brokers {
 		if q, err := access.DescribeQuorum(ctx, address); err == nil {
 			return q.Voters
@@ -143,7 +143,7 @@ func (r quorumReplay) voters(ctx context.Context) []broker.QuorumReplica {
 func (r quorumReplay) awaitLag(t *testing.T, id int32) {
 	t.Helper()
 	eventually(t, fmt.Sprintf("voter %d lags", id), func() bool {
-		return slices.ContainsFunc(r.voters(t.Context()), func(v broker.QuorumReplica) bool { return v.ID == id && (v.Behind < 0 || v.Behind > 3*time.Second) })
+		return slices.ContainsFunc(r.voters(t.Context()), func(v adminapi.QuorumReplica) bool { return v.ID == id && (v.Behind < 0 || v.Behind > 3*time.Second) })
 	})
 }
 
@@ -214,7 +214,7 @@ func TestReplay_QuorumOfThreeVoters_Soak(t *testing.T) {
 			r.declare(t, len(to), to.keys()+", minHealthySeconds: 10") // delays the second swap
 			var swapped int32
 			r.killWhen(t, func(ctx context.Context) bool {
-				return slices.ContainsFunc(r.voters(ctx), func(v broker.QuorumReplica) bool { swapped = v.ID; return v.ID < 3000 })
+				return slices.ContainsFunc(r.voters(ctx), func(v adminapi.QuorumReplica) bool { swapped = v.ID; return v.ID < 3000 })
 			}, "up", "--yes")
 			on(t, r.machine(int(swapped)%3+1), "systemctl stop "+kafka.Unit)
 			on(t, r.machine(int(swapped)), "systemctl stop "+kafka.Unit)

@@ -15,8 +15,8 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
 	"weir/provision/kafka"
+	"weir/provision/kafka/client/adminapi"
 )
 
 // These tests replay scenarios of the simulator on real nodes. In the model, the printed hints repair each of them.
@@ -59,7 +59,7 @@ func TestReplay_RevertAfterControllersLeft_Soak(t *testing.T) {
 		dedicated = combined + ", controllers: {node-4: 3004, node-5: 3005, node-6: 3006}"
 	)
 	c := newReplay(t, 6, dedicated)
-	access := broker.Access{Client: "test", Version: sarama.V3_9_2_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}
+	access := adminapi.Access{Client: "test", Version: sarama.V3_9_2_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}
 	c.declare(t, 6, combined)
 	c.killWhen(t, func(ctx context.Context) bool {
 		ids, err := voters(ctx, access, c.address(1, 9092))
@@ -126,10 +126,12 @@ func TestReplay_RebuiltMigrationControllerBecomesVoter_Soak(t *testing.T) {
 		return err == nil
 	}, "up", "--yes")
 	c.wantRepaired(t)
-	access := broker.Access{Client: "test", Version: sarama.V3_9_2_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}
+	access := adminapi.Access{Client: "test", Version: sarama.V3_9_2_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}
 	q, err := access.DescribeQuorum(t.Context(), c.address(1, 9092))
 	meta := on(t, c.machine(2), "cat /var/lib/weir/kafka-controller/meta.properties")
-	if !slices.ContainsFunc(q.Voters, func(v broker.QuorumReplica) bool { return strings.Contains(meta, "directory.id="+v.Directory.String()) }) {
+	if !slices.ContainsFunc(q.Voters, func(v adminapi.QuorumReplica) bool {
+		return strings.Contains(meta, "directory.id="+v.Directory.String())
+	}) {
 		t.Errorf("the voters are %v (%v), want one with the directory ID in:\n%s", q.Voters, err, meta)
 	}
 	c.run(t, "roll", "--yes")

@@ -16,8 +16,8 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
 	"weir/provision/kafka"
+	"weir/provision/kafka/client/adminapi"
 )
 
 // securedRoles holds the keys of a secured cluster in combined mode.
@@ -186,7 +186,7 @@ func TestMigration_SixBrokers_Soak(t *testing.T) {
 	c.declare(t, 6, jvm+", mode: kraft")
 	wantAll(t, c.run(t, "up", "--yes", "--yes-finalize"), "configure the remaining brokers", "is healthy")
 	c.wantReceipt(t, procedureStack)
-	access := broker.Access{Client: "test", Version: sarama.V3_9_2_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}
+	access := adminapi.Access{Client: "test", Version: sarama.V3_9_2_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}
 	if got, err := voters(t.Context(), access, c.address(6, 9092)); err != nil || !slices.Equal(got, []int32{0, 1, 2, 3, 4}) {
 		t.Errorf("the voters are %v (%v), want the first five brokers", got, err)
 	}
@@ -203,7 +203,7 @@ func TestRoles_QuorumLostHalfway_Soak(t *testing.T) {
 	c.run(t, "up", "--yes", "--no-verify")
 	records := existingCluster{brokers: []string{c.address(1, 9092), c.address(2, 9092), c.address(3, 9092)}}
 	records.seedTopic(t, "kept", keptMessages)
-	access := broker.Access{Client: "test", Version: sarama.V3_9_2_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}
+	access := adminapi.Access{Client: "test", Version: sarama.V3_9_2_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}
 	currentVoters := func(ctx context.Context) []int32 {
 		for _, address := range records.brokers {
 			if ids, err := voters(ctx, access, address); err == nil {

@@ -11,8 +11,8 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
 	"weir/provision/kafka"
+	"weir/provision/kafka/client/adminapi"
 )
 
 // A secured cluster moves from combined mode to dedicated controllers under load. The first run is killed while it replaces
@@ -32,7 +32,7 @@ func testRoles_MoveToDedicatedControllersResumesAfterKill(t *testing.T) {
 }
 
 // startLoad starts producing to the first brokers of the secured cluster. It also returns a super user's access to them.
-func (c procedureCluster) startLoad(t *testing.T, brokers int) (*load, broker.Access) {
+func (c procedureCluster) startLoad(t *testing.T, brokers int) (*load, adminapi.Access) {
 	t.Helper()
 	ca := c.ca(t, procedureStack)
 	operator, err := ca.Issue(procedureSubnet+"1", time.Now())
@@ -41,13 +41,13 @@ func (c procedureCluster) startLoad(t *testing.T, brokers int) (*load, broker.Ac
 	}
 	config := loadConfig()
 	config.Net.TLS.Enable, config.Net.TLS.Config = true, clientTLSConfig(t, ca, operator)
-	access := broker.Access{Client: "test", Version: sarama.V3_9_2_0, Negotiates: true, Dialer: &tls.Dialer{Config: config.Net.TLS.Config}, Answer: 10 * time.Second}
+	access := adminapi.Access{Client: "test", Version: sarama.V3_9_2_0, Negotiates: true, Dialer: &tls.Dialer{Config: config.Net.TLS.Config}, Answer: 10 * time.Second}
 	return startLoadAs(t, "roles", c.addresses(brokers, kafka.DefaultTLSPort), config), access
 }
 
 // killDuringSwap kills ops up at the most delicate moment: one of the former voters has left the quorum, and its
 // successor has yet to join.
-func (c procedureCluster) killDuringSwap(t *testing.T, access broker.Access, former ...int32) {
+func (c procedureCluster) killDuringSwap(t *testing.T, access adminapi.Access, former ...int32) {
 	t.Helper()
 	swapping := func(ctx context.Context) bool {
 		ids, err := voters(ctx, access, c.address(2, kafka.DefaultBrokersPort))
@@ -58,7 +58,7 @@ func (c procedureCluster) killDuringSwap(t *testing.T, access broker.Access, for
 }
 
 // voters returns the IDs of the voters that the broker at address reports.
-func voters(ctx context.Context, access broker.Access, address string) (ids []int32, err error) {
+func voters(ctx context.Context, access adminapi.Access, address string) (ids []int32, err error) {
 	q, err := access.DescribeQuorum(ctx, address)
 	for _, v := range q.Voters {
 		ids = append(ids, v.ID)
@@ -67,7 +67,7 @@ func voters(ctx context.Context, access broker.Access, address string) (ids []in
 }
 
 // wantControllers checks that exactly the given nodes are voters and registered controllers.
-func (c procedureCluster) wantControllers(t *testing.T, access broker.Access, want ...int32) {
+func (c procedureCluster) wantControllers(t *testing.T, access adminapi.Access, want ...int32) {
 	t.Helper()
 	if got, err := voters(t.Context(), access, c.address(1, kafka.DefaultBrokersPort)); err != nil || !slices.Equal(got, want) {
 		t.Fatalf("the voters are %v (%v), want %v", got, err, want)

@@ -11,7 +11,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/certificate"
+	"weir/provision/kafka/security/certificate"
 )
 
 // The user till starts with a password, and then changes to mTLS.

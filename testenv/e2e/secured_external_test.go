@@ -14,10 +14,10 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
-	"weir/provision/certificate"
+	"weir/provision/fleet/rollout"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/kafkatest"
-	"weir/provision/rollout"
+	"weir/provision/kafka/security/certificate"
 	"weir/testenv/child"
 )
 
@@ -151,7 +151,7 @@ func (x *externalAccess) createTopicWith(config *sarama.Config, topic string) er
 }
 
 // testAdd adds an external listener and OAuth in one rolling restart, while the identity provider is down.
-func (x *externalAccess) testAdd(t *testing.T, seller broker.Login) {
+func (x *externalAccess) testAdd(t *testing.T, seller adminapi.Login) {
 	o := x.idp.OAuth
 	x.edit(t, "security: {}, ", fmt.Sprintf(`security: {oauth: {issuer: %q, jwksUrl: %q, audience: %s, caCertificate: %q}}, externalListeners: [{name: EXTERNAL, port: %d, advertised: "%s:{%d+id}"}], `,
 		o.Issuer, o.JWKSURL, o.Audience, o.CACertificate, externalPort, securedGateway, x.firstPort))

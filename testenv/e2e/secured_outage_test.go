@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"weir/provision/fleet/rollout"
 	"weir/provision/kafka/kafkatest"
-	"weir/provision/rollout"
 )
 
 // edit replaces the first occurrence of old in the stack file. It fails the test if there is none.

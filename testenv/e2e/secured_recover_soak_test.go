@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 )
 
 // The cluster has a rotated password, a client certificate, an external listener and OAuth. The cluster suite covers the
@@ -30,7 +30,7 @@ func TestRecover_SecuredClusterWithoutCAKey_Soak(t *testing.T) {
 // testRecover recovers the stack from its machines after the stack file, state and keys have been lost. The
 // machines have no copy of the CA key, as if an earlier version of weir had set them up. Existing client
 // credentials must keep working.
-func (c securedCluster) testRecover(t *testing.T, client broker.Login, balancerPort int) {
+func (c securedCluster) testRecover(t *testing.T, client adminapi.Login, balancerPort int) {
 	t.Helper()
 	for _, m := range c.machines {
 		on(t, m, "rm /etc/weir/kafka/authority-*.key")

@@ -16,8 +16,8 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
-	"weir/provision/certificate"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/security/certificate"
 	"weir/testenv"
 )
 
@@ -236,7 +236,7 @@ func testSecuredCluster_EnforcesAccessControl(t *testing.T) {
 	})
 	step(t, "commands", c.testCommands)
 	step(t, "no key leaks", c.wantNoKeyLeaks)
-	var seller broker.Login
+	var seller adminapi.Login
 	step(t, "users", func(t *testing.T) { seller = c.testUsers(t) })
 	step(t, "client certificates", c.testClientCertificates)
 	external := newExternalAccess(t, c)

@@ -12,9 +12,9 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
+	"weir/provision/fleet/rollout"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/kafkatest"
-	"weir/provision/rollout"
 )
 
 // securedUsers declares a user with the ACLs that kafkatest's AssertShopPermissions check expects, and securedTopics declares
@@ -36,17 +36,17 @@ const (
 	leavingUser = "      leaving: {write: [orders]}\n"
 )
 
-func (c securedCluster) login(t *testing.T, user string) broker.Login {
+func (c securedCluster) login(t *testing.T, user string) adminapi.Login {
 	t.Helper()
 	return c.project.login(t, securedStack, user)
 }
 
 // login returns the client credentials that ops user credentials writes for a user.
-func (p project) login(t *testing.T, stack, user string) broker.Login {
+func (p project) login(t *testing.T, stack, user string) adminapi.Login {
 	t.Helper()
 	dir := t.TempDir()
 	p.mustOps(t, 0, "user", "credentials", user, "--dir", dir, "--stack", stack)
-	l := broker.Login{User: user}
+	l := adminapi.Login{User: user}
 	for name, into := range map[string]*string{"sasl.password": &l.Password, "sasl.mechanisms": &l.Mechanism} {
 		text, err := os.ReadFile(filepath.Join(dir, "librdkafka.conf"))
 		if err != nil {
@@ -63,7 +63,7 @@ func (p project) login(t *testing.T, stack, user string) broker.Login {
 	return l
 }
 
-func (c securedCluster) connect(t *testing.T, l broker.Login) kafkatest.User {
+func (c securedCluster) connect(t *testing.T, l adminapi.Login) kafkatest.User {
 	t.Helper()
 	u, err := kafkatest.Connect(t, &net.Dialer{}, l, c.at(9096)...)
 	if err != nil {
@@ -72,13 +72,13 @@ func (c securedCluster) connect(t *testing.T, l broker.Login) kafkatest.User {
 	return u
 }
 
-func (c securedCluster) authenticateAll(ctx context.Context, l broker.Login) error {
+func (c securedCluster) authenticateAll(ctx context.Context, l adminapi.Login) error {
 	return authenticateAll(ctx, l, c.at(9096))
 }
 
 // authenticateAll returns an error unless every broker accepts the credentials.
-func authenticateAll(ctx context.Context, l broker.Login, brokers []string) error {
-	access := broker.Access{Client: "a test", Version: sarama.V3_9_0_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}
+func authenticateAll(ctx context.Context, l adminapi.Login, brokers []string) error {
+	access := adminapi.Access{Client: "a test", Version: sarama.V3_9_0_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}
 	for _, address := range brokers {
 		if err := access.LogIn(ctx, address, l); err != nil {
 			return err
@@ -89,7 +89,7 @@ func authenticateAll(ctx context.Context, l broker.Login, brokers []string) erro
 
 // testUsers declares users and checks that they have exactly the declared permissions, including after another
 // up. It returns one user's credentials.
-func (c securedCluster) testUsers(t *testing.T) broker.Login {
+func (c securedCluster) testUsers(t *testing.T) adminapi.Login {
 	t.Helper()
 	file := filepath.Join(c.dir, "Pulumi."+securedStack+".yaml")
 	text, err := os.ReadFile(file)
@@ -117,7 +117,7 @@ func (c securedCluster) testUsers(t *testing.T) broker.Login {
 		t.Errorf("a removed user writes on an open connection: got %v", err)
 	}
 	c.connect(t, seller).AssertShopPermissions(t)
-	if err := c.authenticateAll(t.Context(), till); !errors.Is(err, broker.ErrWrongPassword) {
+	if err := c.authenticateAll(t.Context(), till); !errors.Is(err, adminapi.ErrWrongPassword) {
 		t.Errorf("the password of a user that changed to mTLS: got %v, want it to be rejected", err)
 	}
 	on(t, c.machines[0], "/opt/weir/kafka/current/bin/kafka-configs.sh --bootstrap-server 172.30.130.11:9091 --command-config /etc/weir/kafka/login.properties --alter --entity-type clients --entity-default --add-config producer_byte_rate=9000000")
@@ -130,7 +130,7 @@ func (c securedCluster) testUsers(t *testing.T) broker.Login {
 }
 
 // testRotation rotates a user's password. Both passwords must work until the old one is revoked.
-func (c securedCluster) testRotation(t *testing.T, old broker.Login) broker.Login {
+func (c securedCluster) testRotation(t *testing.T, old adminapi.Login) adminapi.Login {
 	t.Helper()
 	output := c.mustOps(t, 0, "user", "password", old.User, "--yes", "--stack", securedStack).all()
 	next := c.login(t, old.User)
@@ -140,7 +140,7 @@ func (c securedCluster) testRotation(t *testing.T, old broker.Login) broker.Logi
 	c.mustOps(t, 2, "user", "password", old.User, "--revoke-old="+next.Mechanism, "--yes", "--stack", securedStack)
 	output += c.mustOps(t, 0, "user", "password", old.User, "--revoke-old", "--yes", "--stack", securedStack).all()
 	revoked := func(ctx context.Context) error {
-		if err := c.authenticateAll(ctx, old); !errors.Is(err, broker.ErrWrongPassword) {
+		if err := c.authenticateAll(ctx, old); !errors.Is(err, adminapi.ErrWrongPassword) {
 			return errors.New("the old password still works")
 		}
 		return c.authenticateAll(ctx, next)

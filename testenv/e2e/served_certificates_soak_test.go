@@ -16,9 +16,9 @@ import (
 	"testing"
 	"time"
 
-	"weir/provision/broker/login"
-	"weir/provision/certificate"
+	"weir/provision/kafka/client/login"
 	"weir/provision/kafka/kafkatest"
+	"weir/provision/kafka/security/certificate"
 	"weir/provision/remote"
 	"weir/testenv"
 )

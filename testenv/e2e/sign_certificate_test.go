@@ -9,7 +9,7 @@ import (
 	"encoding/pem"
 	"testing"
 
-	"weir/provision/certificate"
+	"weir/provision/kafka/security/certificate"
 )
 
 // signCert signs an arbitrary certificate template with ca, for certificates that weir itself would never

@@ -9,7 +9,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/certificate"
+	"weir/provision/kafka/security/certificate"
 )
 
 // wantTLSWrites checks that a TLS client can create a topic and produce to it, and that a client trusting a

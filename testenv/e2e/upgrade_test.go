@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"weir/provision/broker"
 	"weir/provision/kafka"
+	"weir/provision/kafka/client/adminapi"
 )
 
 // A cluster is upgraded from Kafka 3.9.2 to 4.4.0 under load. The first run is killed after its first restart. Once the
@@ -38,9 +38,9 @@ func testUpgrade_ResumesAfterKill(t *testing.T) {
 }
 
 // features returns the features that a broker reports.
-func (k kraft) features(t *testing.T) broker.Features {
+func (k kraft) features(t *testing.T) adminapi.Features {
 	t.Helper()
-	access := broker.Access{Client: "weir-test", Version: loadConfig().Version, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}
+	access := adminapi.Access{Client: "weir-test", Version: loadConfig().Version, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}
 	f, err := access.Features(t.Context(), k.brokers[0])
 	if err != nil {
 		t.Fatal(err)

@@ -17,7 +17,7 @@ import (
 	"weir/jobs/behavior"
 	"weir/jobs/popularity/store"
 	"weir/jobs/popularity/store/disk"
-	"weir/provision/mount"
+	"weir/provision/machine/mount"
 )
 
 // Unit and topic names in the shared cluster.

@@ -14,7 +14,7 @@ import (
 	"github.com/IBM/sarama"
 
 	"weir/provision/kafka"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 	"weir/testenv/internal/vm"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"testing"
 
-	canary "weir/provision/kafka/receipt"
+	canary "weir/provision/kafka/procedure/receipt"
 )
 
 // receiptFields matches the values in a receipt: the records sent, any duplicates, the longest pause and its step.

@@ -12,7 +12,7 @@ cd "$root"
 
 mkdir -p "$dir/bin" "$dir/lib/weir/jobs" "$dir/share/doc/weir"
 version=$(.ci/tools/package/version.sh)
-GOOS=$os GOARCH=$arch go build -ldflags "-s -w${version:+ -X weir/provision/programs.Version=$version}" -o "$dir/bin/ops" ./ops
+GOOS=$os GOARCH=$arch go build -ldflags "-s -w${version:+ -X weir/provision/workstation/programs.Version=$version}" -o "$dir/bin/ops" ./ops
 ln -sf ops "$dir/bin/weir" # an alias, because an unrelated program is also called ops
 # Under these names, ops acts as the provider and as the program that the Pulumi CLI runs.
 ln -sf ../../bin/ops "$dir/lib/weir/pulumi-resource-weir"

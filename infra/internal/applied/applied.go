@@ -14,7 +14,7 @@ import (
 
 	"weir/infra/internal/catalog"
 	"weir/infra/internal/config"
-	"weir/provision/secretref"
+	"weir/provision/workstation/secretref"
 )
 
 // The stack outputs. The record is secret, because settings and job arguments can contain passwords too. Its digest is

@@ -11,7 +11,7 @@ import (
 
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 
-	"weir/provision/memo"
+	"weir/provision/machine/memo"
 )
 
 // Copy copies the non-zero fields of from into the matching zero-valued fields of to, which must be a pointer

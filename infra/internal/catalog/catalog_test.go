@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"weir/infra/internal/config"
-	shared "weir/provision/catalog"
+	shared "weir/provision/component/catalog"
 )
 
 // A resource type without a function would never be declared, and neither would one that the shared catalog
@@ -24,7 +24,7 @@ func TestAll_DeclaresEveryResourceTypeOnce(t *testing.T) {
 	slices.Sort(got)
 	slices.Sort(want)
 	if !slices.Equal(got, want) {
-		t.Errorf("the components declare %q, but provision/catalog lists %q", got, want)
+		t.Errorf("the components declare %q, but provision/component/catalog lists %q", got, want)
 	}
 }
 

@@ -7,7 +7,7 @@ import (
 	"weir/infra/internal/config"
 	"weir/infra/internal/declare"
 	"weir/infra/internal/include"
-	shared "weir/provision/catalog"
+	shared "weir/provision/component/catalog"
 	"weir/provision/inventory"
 	"weir/provision/preflight"
 	"weir/provision/problem"

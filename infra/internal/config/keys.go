@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/memo"
+	"weir/provision/machine/memo"
 )
 
 // Namespace is the prefix of weir's keys in a stack file, regardless of the project's name.

@@ -5,12 +5,12 @@ import (
 	"errors"
 
 	"weir/infra/internal/carry"
-	"weir/provision/jvm"
 	"weir/provision/kafka"
-	"weir/provision/layout"
 	"weir/provision/machine"
-	"weir/provision/plugin"
+	"weir/provision/machine/jvm"
+	"weir/provision/machine/layout"
 	"weir/provision/release"
+	"weir/provision/release/plugin"
 	"weir/provision/zookeeper"
 )
 

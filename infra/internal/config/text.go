@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 )
 
 // UnmarshalText stores the value as written. Package host validates it.

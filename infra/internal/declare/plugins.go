@@ -3,7 +3,7 @@ package declare
 import (
 	"weir/infra/internal/carry"
 	"weir/infra/weir"
-	"weir/provision/plugin"
+	"weir/provision/release/plugin"
 )
 
 // Plugins returns the input for a list of plugins. It is nil for an empty list, so that existing stacks see no diff.

@@ -9,7 +9,7 @@ import (
 	"weir/infra/internal/catalog"
 	"weir/infra/internal/component"
 	"weir/infra/internal/config"
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 )
 
 // Without parses the config file again with the given machines excluded. It fails if that would change the role

@@ -12,7 +12,7 @@ import (
 	"weir/infra/internal/include"
 	"weir/infra/internal/stackfile"
 	"weir/provision/problem"
-	"weir/provision/secretref"
+	"weir/provision/workstation/secretref"
 )
 
 // File parses and validates a complete Pulumi.<stack>.yaml. It checks weir:cluster as Cluster does, and also

@@ -6,7 +6,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 
 	"weir/infra/internal/config"
-	"weir/provision/secretref"
+	"weir/provision/workstation/secretref"
 )
 
 // Secrets provides a cluster's secrets by their keys, without the namespace.

@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"weir/infra/internal/config"
-	"weir/provision/configdef"
-	"weir/provision/kafka/internaltopic"
-	"weir/provision/properties"
+	"weir/provision/kafka/configdef"
+	"weir/provision/kafka/data/internaltopic"
+	"weir/provision/machine/properties"
 )
 
 // difference returns a difference with the effect and the unconditional risks of its row.

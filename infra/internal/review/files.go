@@ -10,7 +10,7 @@ import (
 
 	"weir/infra/internal/config"
 	"weir/provision/release"
-	"weir/provision/secretref"
+	"weir/provision/workstation/secretref"
 )
 
 // projectFiles select the state backend and the program. Pulumi looks for the program in the project directory before the PATH.

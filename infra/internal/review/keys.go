@@ -9,7 +9,7 @@ import (
 	"weir/infra/internal/catalog"
 	"weir/infra/internal/config"
 	"weir/infra/internal/schema"
-	"weir/provision/configdef"
+	"weir/provision/kafka/configdef"
 )
 
 // compareKeys returns the differences under weir:cluster.

@@ -8,7 +8,7 @@ import (
 
 	"weir/infra/internal/catalog"
 	"weir/infra/internal/config"
-	"weir/provision/secretref"
+	"weir/provision/workstation/secretref"
 )
 
 // compareOutsideCluster returns the differences in the secrets and in Pulumi's own keys, without their values.

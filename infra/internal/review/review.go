@@ -9,9 +9,9 @@ import (
 	"slices"
 
 	"weir/infra/internal/config"
+	"weir/provision/fleet/rollout"
 	"weir/provision/kafka"
-	"weir/provision/properties"
-	"weir/provision/rollout"
+	"weir/provision/machine/properties"
 )
 
 // Summary describes what changes between two revisions of a stack file.

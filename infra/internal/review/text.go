@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"weir/infra/internal/config"
-	"weir/provision/properties"
+	"weir/provision/machine/properties"
 )
 
 // plain formats a value on one line, without its unset keys and its name. An unset value yields "".

@@ -13,8 +13,8 @@ import (
 	"gopkg.in/yaml.v3"
 
 	"weir/infra/internal/config"
-	"weir/provision/hint"
 	"weir/provision/kafka"
+	"weir/provision/message/hint"
 )
 
 // errNoMode is returned if the stack file does not set kafka.mode explicitly.

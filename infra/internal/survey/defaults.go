@@ -5,7 +5,7 @@ import (
 	"reflect"
 
 	"weir/infra/internal/config"
-	"weir/provision/layout"
+	"weir/provision/machine/layout"
 )
 
 // OmitDefaults returns a copy of section with every field that equals its default set to zero.

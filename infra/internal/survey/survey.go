@@ -9,8 +9,8 @@ import (
 
 	"weir/infra/internal/config"
 	"weir/provision/machine"
+	"weir/provision/machine/properties"
 	"weir/provision/problem"
-	"weir/provision/properties"
 )
 
 // Remains holds the files found on one machine of a cluster whose stack file was lost.

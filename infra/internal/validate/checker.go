@@ -10,11 +10,11 @@ import (
 	"strings"
 
 	"weir/infra/internal/config"
-	"weir/provision/jvm"
-	"weir/provision/layout"
+	"weir/provision/machine/jvm"
+	"weir/provision/machine/layout"
+	"weir/provision/machine/properties"
+	"weir/provision/machine/systemd"
 	"weir/provision/problem"
-	"weir/provision/properties"
-	"weir/provision/systemd"
 )
 
 // Checker validates a Config, fills in its defaults and collects the problems.

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strings"
 
+	"weir/provision/machine/properties"
 	"weir/provision/problem"
-	"weir/provision/properties"
 )
 
 // EvenVotersWarning explains why an even number of voters is probably a mistake.

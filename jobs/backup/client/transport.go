@@ -10,8 +10,8 @@ import (
 	"github.com/IBM/sarama"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"weir/jobs/cluster"
-	"weir/provision/wire"
+	"weir/jobs/kafkaclient"
+	"weir/provision/kafka/client/rawrequest"
 )
 
 // maxResponseBytes allows for the largest batch that a broker accepts with the default socket.request.max.bytes.
@@ -32,8 +32,8 @@ type Pool struct {
 }
 
 type connection struct {
-	*cluster.Connection
-	wire *wire.Client
+	*kafkaclient.Connection
+	wire *rawrequest.Client
 }
 
 // failure makes requests to a broker fail immediately, so that its timeouts leave time for the other brokers.
@@ -56,10 +56,10 @@ func (p *Pool) Exchange(ctx context.Context, address string, request kmsg.Reques
 	}
 	start := time.Now()
 	if c.Connection == nil {
-		if c.Connection, err = cluster.Dial(address, p.config); err != nil {
+		if c.Connection, err = kafkaclient.Dial(address, p.config); err != nil {
 			return nil, p.fail(address, start, err)
 		}
-		c.wire = wire.NewClient(c.Connection, p.config.ClientID, maxResponseBytes)
+		c.wire = rawrequest.NewClient(c.Connection, p.config.ClientID, maxResponseBytes)
 	}
 	_ = c.SetDeadline(time.Now().Add(p.config.Net.ReadTimeout)) // the request fails too if the connection is closed
 	stop := context.AfterFunc(ctx, func() { _ = c.SetDeadline(time.Unix(1, 0)) })

@@ -14,8 +14,8 @@ import (
 	"weir/jobs/backup/client"
 	"weir/jobs/backup/store"
 	"weir/jobs/backup/writer"
-	"weir/jobs/cluster"
 	"weir/jobs/internal/program"
+	"weir/jobs/kafkaclient"
 )
 
 const (
@@ -55,8 +55,8 @@ func run(ctx context.Context, s settings, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
-	config := cluster.Config("weir-backup", cluster.Version{})
-	if err := cluster.ConfigureAuth(config); err != nil {
+	config := kafkaclient.Config("weir-backup", kafkaclient.Version{})
+	if err := kafkaclient.ConfigureAuth(config); err != nil {
 		return err
 	}
 	pool := client.NewPool(config)

@@ -10,8 +10,8 @@ import (
 
 	"weir/jobs/backup/archive"
 	"weir/jobs/backup/store"
-	"weir/jobs/cluster"
 	"weir/jobs/internal/program"
+	"weir/jobs/kafkaclient"
 )
 
 // secretFile is the systemd credential that holds the S3 secret access key.
@@ -43,7 +43,7 @@ func (s *settings) flags(f *program.Flags) (check func() error) {
 	f.StringVar(&s.metricsAddress, "metrics-address", "127.0.0.1:9500", "serve /metrics and /healthy on `host:port`")
 	return func() error {
 		var ok bool
-		switch s.brokers, ok = cluster.Brokers(*brokers); {
+		switch s.brokers, ok = kafkaclient.Brokers(*brokers); {
 		case !ok:
 			return errors.New("invalid --brokers: expected a comma-separated list of host:port")
 		case s.to == "" || len(s.topics) == 0:

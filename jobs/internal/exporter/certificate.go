@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"sync"
 
-	"weir/provision/wire"
+	"weir/provision/kafka/client/rawrequest"
 )
 
 // certificates returns, by machine, the certificate of each broker that expires first. No application data is
@@ -42,7 +42,7 @@ func serverCertificate(address string) *x509.Certificate {
 	if err != nil {
 		return nil
 	}
-	leaf, _ := wire.PeerCertificate(ctx, conn) // nil after an error
+	leaf, _ := rawrequest.PeerCertificate(ctx, conn) // nil after an error
 	return leaf
 }
 

@@ -5,13 +5,13 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"weir/jobs/cluster"
-	"weir/provision/wire"
+	"weir/jobs/kafkaclient"
+	"weir/provision/kafka/client/rawrequest"
 )
 
 // exchange sends a single request that sarama does not support and returns the response.
 func (w *watcher) exchange(address string, request kmsg.Request) (kmsg.Response, error) {
-	conn, err := cluster.Dial(address, w.config)
+	conn, err := kafkaclient.Dial(address, w.config)
 	if err != nil {
 		return nil, err
 	}
@@ -20,7 +20,7 @@ func (w *watcher) exchange(address string, request kmsg.Request) (kmsg.Response,
 		return nil, err
 	}
 	const maxResponseBytes = 1 << 20
-	return wire.NewClient(conn, w.config.ClientID, maxResponseBytes).Exchange(request)
+	return rawrequest.NewClient(conn, w.config.ClientID, maxResponseBytes).Exchange(request)
 }
 
 // diskVersion is the first DescribeLogDirs version that reports disk space (KIP-827, Kafka 3.3).

@@ -8,12 +8,12 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/jobs/cluster"
 	"weir/jobs/groups"
-	"weir/provision/wire"
+	"weir/jobs/kafkaclient"
+	"weir/provision/kafka/client/rawrequest"
 )
 
-type partition = wire.Partition
+type partition = rawrequest.Partition
 
 // groupPartition identifies a group's position in a partition.
 type groupPartition struct {
@@ -28,7 +28,7 @@ func (w *watcher) groups(alive []*broker, metadata *sarama.MetadataResponse) []g
 	}
 	c := groups.Cluster{
 		Brokers: map[int32]string{}, Topics: map[string]int32{}, ClientID: w.config.ClientID, Timeout: requestTimeout,
-		Dial: func(_ context.Context, address string) (net.Conn, error) { return cluster.Dial(address, w.config) },
+		Dial: func(_ context.Context, address string) (net.Conn, error) { return kafkaclient.Dial(address, w.config) },
 	}
 	for i, b := range alive {
 		if b.id >= 0 {
@@ -47,13 +47,13 @@ func (w *watcher) groups(alive []*broker, metadata *sarama.MetadataResponse) []g
 }
 
 // logs returns the offsets of the partitions whose leaders respond.
-func (w *watcher) logs(alive []*broker, led map[int32][]partition) map[partition]wire.Log {
+func (w *watcher) logs(alive []*broker, led map[int32][]partition) map[partition]rawrequest.Log {
 	if w.settings.Version.IsLegacy() {
 		return nil
 	}
-	all := map[partition]wire.Log{}
-	for _, logs := range queryAll(w, alive, func(b *broker, conn *sarama.Broker) (map[partition]wire.Log, error) {
-		logs, _, err := wire.Logs(conn, w.config.Version, led[b.id])
+	all := map[partition]rawrequest.Log{}
+	for _, logs := range queryAll(w, alive, func(b *broker, conn *sarama.Broker) (map[partition]rawrequest.Log, error) {
+		logs, _, err := rawrequest.Logs(conn, w.config.Version, led[b.id])
 		return logs, err
 	}) {
 		maps.Copy(all, logs)
@@ -78,7 +78,7 @@ func (w *watcher) lags(now time.Time, found []groups.Group) (all []Lag) {
 	assignedAt := map[groupPartition]int64{}
 	for _, g := range found {
 		for _, p := range g.Partitions {
-			if g.Err != nil || p.Latest < 0 || p.Unsubscribed || p.Topic == cluster.CheckTopic {
+			if g.Err != nil || p.Latest < 0 || p.Unsubscribed || p.Topic == kafkaclient.CheckTopic {
 				continue
 			}
 			if last := len(all) - 1; last < 0 || all[last].Group != g.Name || all[last].Topic != p.Topic {

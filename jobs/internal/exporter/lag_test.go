@@ -5,13 +5,13 @@ import (
 	"time"
 
 	"weir/jobs/groups"
-	"weir/provision/wire"
+	"weir/provision/kafka/client/rawrequest"
 )
 
 func TestLags_AgeWithoutCommit(t *testing.T) {
 	start, w := time.Now(), &watcher{ends: map[partition]*offsetHistory{}}
 	poll := func(minute int, end int64) []Lag {
-		p := groups.Partition{Partition: partition{Topic: "orders"}, Log: wire.Log{Stable: end, Latest: end}, Committed: groups.Unknown, Lag: end}
+		p := groups.Partition{Partition: partition{Topic: "orders"}, Log: rawrequest.Log{Stable: end, Latest: end}, Committed: groups.Unknown, Lag: end}
 		assigned := p
 		assigned.Member = &groups.Member{}
 		return w.lags(start.Add(time.Duration(minute)*time.Minute), []groups.Group{

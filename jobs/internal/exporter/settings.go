@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"weir/jobs/cluster"
 	"weir/jobs/internal/program"
+	"weir/jobs/kafkaclient"
 )
 
 // Settings holds the exporter's command-line settings.
@@ -26,7 +26,7 @@ type Settings struct {
 	// Sources holds the host:port addresses of other components, by the name of their flag.
 	Sources        map[string]string
 	MetricsAddress string
-	Version        cluster.Version
+	Version        kafkaclient.Version
 }
 
 // Server is a declared broker or quorum member.
@@ -77,7 +77,7 @@ func (s *Settings) flags(f *program.Flags) (check func() error) {
 		if s.Interval < time.Second {
 			return fmt.Errorf("invalid --interval %s: must be at least 1s", s.Interval)
 		}
-		s.Version, err = cluster.ParseVersion(version)
+		s.Version, err = kafkaclient.ParseVersion(version)
 		return err
 	}
 }

@@ -5,8 +5,8 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/jobs/cluster"
-	"weir/provision/wire"
+	"weir/jobs/kafkaclient"
+	"weir/provision/kafka/client/rawrequest"
 )
 
 // maxTransactionTimeout is the default of transaction.max.timeout.ms. It is assumed while a coordinator does not respond.
@@ -21,7 +21,7 @@ type stall struct {
 // overdue returns, by topic, how long a last stable offset has stood still beyond the timeouts of its partition's transactions. A
 // hanging transaction has no timeout. The brokers' PartitionsWithLateTransactionsCount is no alternative, because it uses record
 // timestamps, and so counts any job that reprocesses old events.
-func (w *watcher) overdue(now time.Time, alive []*broker, logs map[partition]wire.Log) map[string]time.Duration {
+func (w *watcher) overdue(now time.Time, alive []*broker, logs map[partition]rawrequest.Log) map[string]time.Duration {
 	previous, stalled := w.stalls, map[partition]time.Duration{}
 	w.stalls = map[partition]stall{}
 	for p, log := range logs {
@@ -47,12 +47,12 @@ func (w *watcher) transactionTimeouts(alive []*broker) (timeouts map[partition]t
 	config := *w.config
 	config.Version = sarama.V3_0_0_0 // sarama refuses these requests on the usual connections, which have an older version
 	responses := queryAll(w, alive, func(b *broker, _ *sarama.Broker) ([]sarama.TransactionState, error) {
-		conn, err := cluster.Connect(b.Is, &config)
+		conn, err := kafkaclient.Connect(b.Is, &config)
 		if err != nil {
 			return nil, err
 		}
 		defer conn.Close()
-		return wire.Transactions(conn, wire.OpenTransactions())
+		return rawrequest.Transactions(conn, rawrequest.OpenTransactions())
 	})
 	if len(responses) < len(alive) {
 		fallback = maxTransactionTimeout

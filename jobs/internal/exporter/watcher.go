@@ -10,8 +10,8 @@ import (
 	"github.com/IBM/sarama"
 
 	"weir/jobs/clientcert"
-	"weir/jobs/cluster"
 	"weir/jobs/groups"
+	"weir/jobs/kafkaclient"
 	"weir/jobs/throughput"
 )
 
@@ -46,8 +46,8 @@ type broker struct {
 }
 
 func newWatcher(s Settings) (*watcher, error) {
-	config := cluster.Config("weir-exporter", s.Version)
-	if err := cluster.ConfigureAuth(config); err != nil {
+	config := kafkaclient.Config("weir-exporter", s.Version)
+	if err := kafkaclient.ConfigureAuth(config); err != nil {
 		return nil, err
 	}
 	config.Net.DialTimeout, config.Net.ReadTimeout, config.Net.WriteTimeout = requestTimeout, requestTimeout, requestTimeout
@@ -76,7 +76,7 @@ func (b *broker) drop() {
 func withConn[T any](w *watcher, b *broker, f func(*sarama.Broker) (T, error)) (resp T, err error) {
 	for retry := b.conn != nil; ; retry = false {
 		if b.conn == nil {
-			if b.conn, err = cluster.Connect(b.Is, w.config); err != nil {
+			if b.conn, err = kafkaclient.Connect(b.Is, w.config); err != nil {
 				b.conn = nil
 				return resp, err
 			}

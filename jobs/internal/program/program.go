@@ -15,7 +15,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"weir/jobs/cluster"
+	"weir/jobs/kafkaclient"
 )
 
 // Exit codes.
@@ -42,7 +42,7 @@ func Version() string {
 
 // Logger returns a text logger that writes to w.
 func Logger(w io.Writer) *slog.Logger {
-	return slog.New(slog.NewTextHandler(w, &slog.HandlerOptions{ReplaceAttr: cluster.ReadableAuthErrors}))
+	return slog.New(slog.NewTextHandler(w, &slog.HandlerOptions{ReplaceAttr: kafkaclient.ReadableAuthErrors}))
 }
 
 // Flags is the flag set of a job binary.

@@ -11,7 +11,7 @@ import (
 	"weir/infra/stack"
 	"weir/ops/internal/app"
 	"weir/ops/internal/exit"
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 )
 
 func (a commands) addUserCommand() *cobra.Command {

@@ -8,7 +8,7 @@ import (
 
 	"weir/ops/internal/access/issued"
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 )
 
 func (a commands) certificatesCommand() *cobra.Command {
@@ -20,7 +20,7 @@ in the cluster. It omits the certificates of jobs, which ops up renews, and cert
 longer work and need no replacement.`,
 		Args: app.AtMostOne, ValidArgsFunction: a.completeUser,
 	}
-	return app.Query(a.App, c, issued.Write, func(ctx context.Context, s *connection.Session, args []string) ([]issued.Certificate, []string, error) {
+	return app.Query(a.App, c, issued.Write, func(ctx context.Context, s *opsconn.Session, args []string) ([]issued.Certificate, []string, error) {
 		all, err := issued.List(ctx, s, a.Console.Now())
 		return slices.DeleteFunc(all, func(one issued.Certificate) bool { return len(args) > 0 && one.User != args[0] }), nil, err
 	})

@@ -11,12 +11,12 @@ import (
 
 	"weir/ops/internal/access/acl"
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/stacks"
 	"weir/ops/internal/ui/table"
-	"weir/provision/hint"
-	"weir/provision/phrase"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 )
 
 // commands is the receiver for this package's commands.
@@ -39,7 +39,7 @@ func Commands(a *app.App) []*cobra.Command {
 
 func (a commands) listUsersCommand() *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List users with their authentication method and number of ACLs", Args: cobra.NoArgs}
-	return app.Query(a.App, c, acl.WriteUsers, func(ctx context.Context, s *connection.Session, _ []string) ([]acl.User, []string, error) {
+	return app.Query(a.App, c, acl.WriteUsers, func(ctx context.Context, s *opsconn.Session, _ []string) ([]acl.User, []string, error) {
 		all, err := acl.Users(ctx, s)
 		if err == nil {
 			all, err = acl.CheckPasswords(ctx, s, all)
@@ -59,7 +59,7 @@ To delete a declared user, remove it from the stack file and run ops up.`,
 	}
 	k := app.ConsentFlags(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *connection.Session) error {
+		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *opsconn.Session) error {
 			all, err := acl.Users(ctx, s)
 			if err != nil {
 				return err
@@ -100,7 +100,7 @@ func (a commands) listACLsCommand() *cobra.Command {
 	}
 	format := app.OutputFlag(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		return a.WithSession(c.Context(), app.ReadTimeout, func(ctx context.Context, s *connection.Session) error {
+		return a.WithSession(c.Context(), app.ReadTimeout, func(ctx context.Context, s *opsconn.Session) error {
 			all, err := acl.List(ctx, s, acl.KafkaName(s.Cluster, first(args)))
 			if err != nil {
 				return err
@@ -125,7 +125,7 @@ func (a commands) deleteACLsCommand() *cobra.Command {
 	}
 	k := app.ConsentFlags(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *connection.Session) error {
+		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *opsconn.Session) error {
 			all, err := acl.List(ctx, s, acl.KafkaName(s.Cluster, first(args)))
 			if err != nil {
 				return err
@@ -161,7 +161,7 @@ func (a commands) completeUser(c *cobra.Command, args []string, _ string) ([]str
 	if len(args) > 0 {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
-	return a.Complete(c.Context(), func(ctx context.Context, s *connection.Session) (names []string, err error) {
+	return a.Complete(c.Context(), func(ctx context.Context, s *opsconn.Session) (names []string, err error) {
 		all, err := acl.Users(ctx, s)
 		for _, u := range all {
 			names = append(names, u.Name)

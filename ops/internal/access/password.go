@@ -11,13 +11,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/up"
-	"weir/provision/hint"
 	"weir/provision/inventory"
 	"weir/provision/kafka/access"
+	"weir/provision/message/hint"
 )
 
 func (a commands) passwordCommand() *cobra.Command {
@@ -105,7 +105,7 @@ func (a commands) newPassword(ctx context.Context, s *app.OpenedStack, k *app.Co
 		return exit.Usage(hint.Wrap(fmt.Errorf("cannot generate a password for user %s: the password is set as a stack secret", name),
 			"run `ops secret set password.%s`, then `ops up`; the old password remains valid", name))
 	}
-	err := a.WithSession(ctx, app.ReadTimeout, func(ctx context.Context, s *connection.Session) error {
+	err := a.WithSession(ctx, app.ReadTimeout, func(ctx context.Context, s *opsconn.Session) error {
 		admin, err := s.Admin(ctx)
 		if err != nil {
 			return err
@@ -156,7 +156,7 @@ func (a commands) revokeOldPassword(ctx context.Context, s *drive.Stack, k *app.
 		return hint.Wrap(fmt.Errorf("cannot determine which password of user %s is the current one", name),
 			"run `ops up`; if the user already has two passwords, %s", access.RevokeUnusedHint(name))
 	}
-	return a.WithSession(ctx, app.ChangeTimeout, func(ctx context.Context, s *connection.Session) error {
+	return a.WithSession(ctx, app.ChangeTimeout, func(ctx context.Context, s *opsconn.Session) error {
 		admin, err := s.Admin(ctx)
 		if err != nil {
 			return err

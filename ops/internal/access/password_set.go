@@ -9,11 +9,11 @@ import (
 
 	"weir/infra/stack"
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
-	"weir/provision/hint"
+	"weir/ops/internal/opsconn"
 	"weir/provision/kafka/access"
 	"weir/provision/kafka/listener"
+	"weir/provision/message/hint"
 )
 
 // scramMechanisms returns the SCRAM mechanisms that any of the custom listeners enables.
@@ -46,7 +46,7 @@ func (a commands) setPassword(ctx context.Context, k *app.Consent, name string, 
 	if err := access.ValidatePassword(password); err != nil {
 		return exit.Usage(err)
 	}
-	return a.WithSession(ctx, app.ChangeTimeout, func(ctx context.Context, s *connection.Session) error {
+	return a.WithSession(ctx, app.ChangeTimeout, func(ctx context.Context, s *opsconn.Session) error {
 		brokers, err := s.BrokersUser(ctx)
 		if err != nil {
 			return err

@@ -11,13 +11,13 @@ import (
 
 	"weir/ops/internal/access/acl"
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
 	"weir/ops/internal/up/drift"
-	"weir/provision/hint"
 	"weir/provision/kafka/access"
-	"weir/provision/phrase"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 )
 
 func (a commands) deleteQuotasCommand() *cobra.Command {
@@ -43,7 +43,7 @@ ops up.`,
 		if err != nil {
 			return err
 		}
-		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *connection.Session) error {
+		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *opsconn.Session) error {
 			all, err := acl.UndeclaredQuotas(ctx, s, drift.Quotas(resources))
 			if err != nil {
 				return err
@@ -60,7 +60,7 @@ ops up.`,
 	return c
 }
 
-func (a commands) deleteQuotas(ctx context.Context, s *connection.Session, k *app.Consent, all []access.Limits) error {
+func (a commands) deleteQuotas(ctx context.Context, s *opsconn.Session, k *app.Consent, all []access.Limits) error {
 	if len(all) == 0 {
 		_, err := fmt.Fprintln(a.Console.Out, "no undeclared quotas found")
 		return err

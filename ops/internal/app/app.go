@@ -16,9 +16,9 @@ import (
 	"weir/ops/internal/subnet"
 	"weir/ops/internal/ui"
 	"weir/ops/internal/ui/table"
-	"weir/provision/programs"
-	"weir/provision/runlog"
-	"weir/provision/secretref"
+	"weir/provision/workstation/programs"
+	"weir/provision/workstation/runlog"
+	"weir/provision/workstation/secretref"
 )
 
 // App holds the state shared by all commands.

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"weir/ops/internal/exit"
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 )
 
 // placeholder matches an argument placeholder in a usage line, such as TOPIC.

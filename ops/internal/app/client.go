@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"weir/ops/internal/clientconfig"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
 	"weir/provision/remote"
 )
@@ -30,7 +30,7 @@ func (c Client) option() (flags string) {
 	return flags
 }
 
-func (a *App) clientSession(ctx context.Context) (*connection.Session, error) {
+func (a *App) clientSession(ctx context.Context) (*opsconn.Session, error) {
 	c, err := clientconfig.Load(a.Client.Config, a.Client.Bootstrap)
 	for _, warning := range c.Warnings {
 		a.Console.Warn(table.Clean(a.Client.Config + ": " + warning))
@@ -38,7 +38,7 @@ func (a *App) clientSession(ctx context.Context) (*connection.Session, error) {
 	if err != nil {
 		return nil, exit.Usage(err)
 	}
-	return connection.OpenClient(ctx, c.Bootstrap, c.Identity)
+	return opsconn.OpenClient(ctx, c.Bootstrap, c.Identity)
 }
 
 // uncheckedWithoutStack precedes every change by a client.

@@ -13,12 +13,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
-	"weir/provision/hint"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
-	"weir/provision/timeout"
+	"weir/provision/message/hint"
+	"weir/provision/remote/timeout"
 )
 
 // Cluster returns the cluster described by the inventory file or, if there is no such file, by the stack's
@@ -111,7 +111,7 @@ func ReadInventory(file string) (inventory.Cluster, error) {
 const completionTimeout = 3 * time.Second
 
 // Complete queries the cluster for shell completions. It prints nothing, and returns no completions on error.
-func (a *App) Complete(ctx context.Context, query func(context.Context, *connection.Session) ([]string, error)) ([]string, cobra.ShellCompDirective) {
+func (a *App) Complete(ctx context.Context, query func(context.Context, *opsconn.Session) ([]string, error)) ([]string, cobra.ShellCompDirective) {
 	ctx, cancel := timeout.Limit(ctx, completionTimeout)
 	defer cancel()
 	a.Console.Interactive, a.Console.Err = false, io.Discard // suppress prompts and messages
@@ -129,7 +129,7 @@ func (a *App) Complete(ctx context.Context, query func(context.Context, *connect
 
 // CompleteMachine completes the names of the declared machines without connecting to them.
 func (a *App) CompleteMachine(c *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
-	return a.Complete(c.Context(), func(_ context.Context, s *connection.Session) (names []string, _ error) {
+	return a.Complete(c.Context(), func(_ context.Context, s *opsconn.Session) (names []string, _ error) {
 		for _, m := range s.Cluster.Machines {
 			names = append(names, m.Name)
 		}

@@ -16,9 +16,9 @@ import (
 	"weir/infra/stack"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 	"weir/provision/remote"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 // OpenedStack is a stack together with its validated config.

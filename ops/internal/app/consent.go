@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/exit"
-	"weir/provision/hint"
 	"weir/provision/inventory"
+	"weir/provision/message/hint"
 	"weir/provision/remote"
 )
 

@@ -4,11 +4,11 @@ import (
 	"context"
 	"sync"
 
-	"weir/ops/internal/connection"
-	"weir/provision/journal"
+	"weir/ops/internal/opsconn"
+	"weir/provision/machine/journal"
 	"weir/provision/remote"
-	"weir/provision/runlog"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
+	"weir/provision/workstation/runlog"
 )
 
 // WithJournal returns a context in which the command's changes are recorded in the machines' journals.
@@ -38,7 +38,7 @@ func (a *App) Journal(ctx context.Context, action string) (wait func()) {
 		if err != nil { // before the first update has finished, only changes on machines are recorded
 			return
 		}
-		s, err := connection.Open(ctx, cluster, a.Connection())
+		s, err := opsconn.Open(ctx, cluster, a.Connection())
 		if err != nil { // the command fails for the same reason
 			return
 		}

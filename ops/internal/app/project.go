@@ -11,7 +11,7 @@ import (
 	"weir/infra/stack"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 	"weir/provision/remote"
 )
 

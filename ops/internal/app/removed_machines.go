@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"weir/ops/internal/drive/state"
-	"weir/provision/parallel"
 	"weir/provision/remote"
+	"weir/provision/remote/parallel"
 )
 
 // lostDialTimeout is short because a lost machine may never respond again.

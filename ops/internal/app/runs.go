@@ -12,13 +12,13 @@ import (
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/ui"
-	"weir/provision/hint"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/receipt/probe"
+	"weir/provision/kafka/procedure/receipt/probe"
 	"weir/provision/machine"
-	"weir/provision/runlog"
+	"weir/provision/message/hint"
+	"weir/provision/workstation/runlog"
 )
 
 // NoteRunInProgress prints a note if a run is in progress.

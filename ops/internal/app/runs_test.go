@@ -9,7 +9,7 @@ import (
 	"weir/ops/internal/drive"
 	"weir/ops/internal/drive/newfile"
 	"weir/ops/internal/ui"
-	"weir/provision/runlog"
+	"weir/provision/workstation/runlog"
 )
 
 func TestEndOf_KilledEngineIsCutOff(t *testing.T) {

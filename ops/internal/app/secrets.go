@@ -11,7 +11,7 @@ import (
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
 	"weir/provision/remote"
-	"weir/provision/secretref"
+	"weir/provision/workstation/secretref"
 )
 
 // secretTimeout limits the decryption of the SSH secrets. Deriving a key from the passphrase takes a second,

@@ -7,13 +7,13 @@ import (
 	"fmt"
 	"time"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
-	"weir/provision/broker"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/remote"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 const (
@@ -37,11 +37,11 @@ func (a *App) Machines(pool *remote.Pool) remote.Machines {
 }
 
 // Connection returns the options for connecting to the cluster.
-func (a *App) Connection() connection.Options {
-	o := connection.Options{Via: a.Via, Container: a.containerState()}
+func (a *App) Connection() opsconn.Options {
+	o := opsconn.Options{Via: a.Via, Container: a.containerState()}
 	if a.Network != nil {
 		o.Direct = a.Network
-		o.Connect = func(ctx context.Context, h remote.Host) (connection.Connection, error) {
+		o.Connect = func(ctx context.Context, h remote.Host) (opsconn.Connection, error) {
 			return a.Network.On(h), a.Network.Connect(ctx, h)
 		}
 	}
@@ -52,7 +52,7 @@ func (a *App) Connection() connection.Options {
 }
 
 // logins reads the users' passwords from the stack's state.
-func (a *App) logins(ctx context.Context) (map[string]broker.Login, error) {
+func (a *App) logins(ctx context.Context) (map[string]adminapi.Login, error) {
 	p, err := a.Project()
 	if err != nil {
 		return nil, err
@@ -62,9 +62,9 @@ func (a *App) logins(ctx context.Context) (map[string]broker.Login, error) {
 		return nil, err
 	}
 	known, err := s.Logins(ctx)
-	logins := map[string]broker.Login{}
+	logins := map[string]adminapi.Login{}
 	for name, l := range known {
-		logins[name] = broker.Login{User: name, Password: l.Password, Mechanism: l.Mechanism}
+		logins[name] = adminapi.Login{User: name, Password: l.Password, Mechanism: l.Mechanism}
 	}
 	return logins, err
 }
@@ -74,7 +74,7 @@ const AdminFeatures = kafka.ReplicaMoves
 
 // WithSession opens a session and calls do with a context that times out after limit. The timeout restarts
 // after each prompt.
-func (a *App) WithSession(ctx context.Context, limit time.Duration, do func(context.Context, *connection.Session) error) error {
+func (a *App) WithSession(ctx context.Context, limit time.Duration, do func(context.Context, *opsconn.Session) error) error {
 	s, err := a.Session(ctx)
 	if err != nil {
 		return err
@@ -120,7 +120,7 @@ const GuardTimeout = 3 * time.Second
 
 // Session connects to the cluster. It fails if the brokers' cluster ID differs from the recorded one. The
 // caller must close the session.
-func (a *App) Session(ctx context.Context) (*connection.Session, error) {
+func (a *App) Session(ctx context.Context) (*opsconn.Session, error) {
 	s, err := a.UnverifiedSession(ctx)
 	if err != nil || s.IsClient() { // a client has no recorded ID
 		return s, err
@@ -134,7 +134,7 @@ func (a *App) Session(ctx context.Context) (*connection.Session, error) {
 // PendingSession is like Session, but also reaches the machines that only the stack file has, because an unfinished
 // change may have started servers on them. It returns the cluster that the stack file declares, which is empty if
 // that file is not in use or cannot be read.
-func (a *App) PendingSession(ctx context.Context) (*connection.Session, inventory.Cluster, error) {
+func (a *App) PendingSession(ctx context.Context) (*opsconn.Session, inventory.Cluster, error) {
 	cluster, err := a.Cluster(ctx)
 	if err != nil {
 		return nil, inventory.Cluster{}, err
@@ -152,7 +152,7 @@ func (a *App) PendingSession(ctx context.Context) (*connection.Session, inventor
 	if err := a.Unlock(cluster.Machines[known:]); err != nil {
 		return nil, declared, err
 	}
-	s, err := connection.Open(ctx, cluster, a.Connection())
+	s, err := opsconn.Open(ctx, cluster, a.Connection())
 	if err != nil {
 		return nil, declared, exit.Usage(err)
 	}
@@ -180,7 +180,7 @@ func (a *App) pending(ctx context.Context) (inventory.Cluster, error) {
 
 // UnverifiedSession is like Session, but does not check the cluster ID. It is for commands that must work while the
 // brokers are down.
-func (a *App) UnverifiedSession(ctx context.Context) (*connection.Session, error) {
+func (a *App) UnverifiedSession(ctx context.Context) (*opsconn.Session, error) {
 	if a.IsClient() {
 		return a.clientSession(ctx)
 	}
@@ -188,7 +188,7 @@ func (a *App) UnverifiedSession(ctx context.Context) (*connection.Session, error
 	if err != nil {
 		return nil, err
 	}
-	s, err := connection.Open(ctx, cluster, a.Connection())
+	s, err := opsconn.Open(ctx, cluster, a.Connection())
 	if err != nil {
 		return nil, exit.Usage(err)
 	}
@@ -197,11 +197,11 @@ func (a *App) UnverifiedSession(ctx context.Context) (*connection.Session, error
 
 // Guard compares the cluster ID with the recorded one, and records it if none is stored yet. It succeeds if the
 // brokers are unreachable.
-func (a *App) Guard(ctx context.Context, s *connection.Session) error {
+func (a *App) Guard(ctx context.Context, s *opsconn.Session) error {
 	ctx, cancel := timeout.Limit(ctx, GuardTimeout)
 	defer cancel()
 	found, err := s.VerifyClusterID(ctx)
-	var wrong *connection.WrongClusterError
+	var wrong *opsconn.WrongClusterError
 	switch {
 	case errors.As(err, &wrong):
 		return fmt.Errorf("%w; %s", err, a.wrongClusterHint())
@@ -228,7 +228,7 @@ func (a *App) KeepClusterID(ctx context.Context, cluster inventory.Cluster) erro
 	if cluster.Kafka == nil {
 		return nil
 	}
-	s, err := connection.Open(ctx, cluster, a.Connection())
+	s, err := opsconn.Open(ctx, cluster, a.Connection())
 	if err != nil {
 		return err
 	}

@@ -11,13 +11,13 @@ import (
 	"sync"
 	"time"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/drive"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
-	"weir/provision/parallel"
 	"weir/provision/remote"
-	"weir/provision/runlog"
-	"weir/provision/timeout"
+	"weir/provision/remote/parallel"
+	"weir/provision/remote/timeout"
+	"weir/provision/workstation/runlog"
 )
 
 const (
@@ -37,7 +37,7 @@ const (
 // Local containers are skipped, because they have only one operator.
 func (a *App) shareRuns(ctx context.Context, logs runlog.Dir) {
 	lines := sync.OnceValue(func() []byte { return newestRuns(logs) })
-	a.onSharingMachines(ctx, func(ctx context.Context, s *connection.Session, machine string) {
+	a.onSharingMachines(ctx, func(ctx context.Context, s *opsconn.Session, machine string) {
 		_, _ = s.Run(ctx, machine, remote.Script{Step: "upload the run history", Root: true, Stdin: bytes.NewReader(lines()), Text: `set -e
 umask 077
 mkdir -p /var/log/weir
@@ -87,7 +87,7 @@ func (a *App) Runs(ctx context.Context) ([]runlog.Run, error) {
 	}
 	all = append(all, sessions...)
 	results := make(chan []runlog.Run, sharedOn)
-	a.onSharingMachines(ctx, func(ctx context.Context, s *connection.Session, machine string) {
+	a.onSharingMachines(ctx, func(ctx context.Context, s *opsconn.Session, machine string) {
 		r, err := s.Run(ctx, machine, remote.Script{Step: "read the run history", Root: true, Limit: maxHistoryBytes,
 			Text: "cat " + historyFile(logs, s.Cluster.Name) + " " + historyFile(logs.Sessions(), s.Cluster.Name) + " 2>/dev/null || true"})
 		if err == nil {
@@ -124,7 +124,7 @@ func readRuns(text []byte) (all []runlog.Run) {
 
 // onSharingMachines calls do for each machine that stores the run history. It does nothing if the cluster is
 // unknown.
-func (a *App) onSharingMachines(ctx context.Context, do func(ctx context.Context, s *connection.Session, machine string)) {
+func (a *App) onSharingMachines(ctx context.Context, do func(ctx context.Context, s *opsconn.Session, machine string)) {
 	ctx, cancel := timeout.Limit(ctx, shareTimeout)
 	defer cancel()
 	cluster, err := a.knownCluster(ctx)
@@ -135,7 +135,7 @@ func (a *App) onSharingMachines(ctx context.Context, do func(ctx context.Context
 	if len(own) == 0 {
 		return
 	}
-	s, err := connection.Open(ctx, cluster, a.Connection())
+	s, err := opsconn.Open(ctx, cluster, a.Connection())
 	if err != nil {
 		return
 	}

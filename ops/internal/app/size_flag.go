@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 )
 
 // SizeFlag returns a flag value that stores a size in bytes. Its default is the current value of bytes.

@@ -3,7 +3,7 @@ package app
 import (
 	"testing"
 
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 )
 
 func TestRateFlag_Spellings(t *testing.T) {

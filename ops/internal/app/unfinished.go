@@ -6,18 +6,18 @@ import (
 	"strings"
 	"time"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
-	"weir/ops/internal/machines/roll/record"
-	"weir/provision/certificate"
+	"weir/ops/internal/machines/rollcmd/record"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
 	"weir/provision/kafka/procedure"
-	"weir/provision/kafka/recovery"
-	"weir/provision/parallel"
+	"weir/provision/kafka/procedure/recovery"
+	"weir/provision/kafka/security/certificate"
+	"weir/provision/machine/unit"
 	"weir/provision/remote"
-	"weir/provision/runlog"
-	"weir/provision/timeout"
-	"weir/provision/unit"
+	"weir/provision/remote/parallel"
+	"weir/provision/remote/timeout"
+	"weir/provision/workstation/runlog"
 )
 
 // checkpointTimeout bounds the search for the checkpoint of a quorum recovery or the record of a rolling restart.
@@ -54,7 +54,7 @@ func (a *App) RecordedFacts(c inventory.Cluster) procedure.Facts {
 }
 
 // Rolls returns the record of the cluster's unfinished rolling restarts.
-func (a *App) Rolls(s *connection.Session) record.Store {
+func (a *App) Rolls(s *opsconn.Session) record.Store {
 	store := record.Store{Cluster: s.Cluster.Name, Run: s.Run, Now: a.Console.Now}
 	for _, m := range s.Cluster.Machines {
 		store.Machines = append(store.Machines, m.Name)
@@ -67,7 +67,7 @@ func (a *App) Rolls(s *connection.Session) record.Store {
 
 // interruptedRoll returns the command that resumes the last unfinished rolling restart, or "". It ignores one
 // that is running on this host, and one that an update has superseded.
-func (a *App) interruptedRoll(ctx context.Context, s *connection.Session) string {
+func (a *App) interruptedRoll(ctx context.Context, s *opsconn.Session) string {
 	ctx, cancel := timeout.Limit(ctx, checkpointTimeout)
 	defer cancel()
 	store := a.Rolls(s)
@@ -81,7 +81,7 @@ func (a *App) interruptedRoll(ctx context.Context, s *connection.Session) string
 }
 
 // allRestarted reports whether the unit of a rolling restart has been restarted on all of its machines since it began.
-func allRestarted(ctx context.Context, s *connection.Session, r runlog.Roll) bool {
+func allRestarted(ctx context.Context, s *opsconn.Session, r runlog.Roll) bool {
 	return r.Unit != "" && !slices.Contains(parallel.Map(r.Wanted, func(machine string) bool {
 		p, err := unit.Inspect(ctx, s.On(machine), r.Unit)
 		return err == nil && p.Runs() && p.Invocation != r.Began[machine]
@@ -97,12 +97,12 @@ func (a *App) UpdatedSince(ctx context.Context, since time.Time) bool {
 }
 
 // Unfinished observes the unfinished procedures of a session's cluster.
-func (a *App) Unfinished(ctx context.Context, s *connection.Session) procedure.Observation {
+func (a *App) Unfinished(ctx context.Context, s *opsconn.Session) procedure.Observation {
 	return a.UnfinishedWith(ctx, s, func(f *procedure.Facts) { queryFacts(ctx, s, f) })
 }
 
 // queryFacts adds the quorum, the reassignments, the restores and the rebuilds to f. It omits facts that the cluster does not report.
-func queryFacts(ctx context.Context, s *connection.Session, f *procedure.Facts) {
+func queryFacts(ctx context.Context, s *opsconn.Session, f *procedure.Facts) {
 	if f.Quorum = s.Quorum(ctx).Quorum; s.RequireFeature(AdminFeatures) == nil && (f.Quorum != nil || !s.IsKRaft()) {
 		f.Reassignments, _ = s.Reassignments(ctx)
 		if view, err := s.AnyMetadata(ctx); err == nil && len(view.Brokers) > 0 {
@@ -114,7 +114,7 @@ func queryFacts(ctx context.Context, s *connection.Session, f *procedure.Facts) 
 
 // UnfinishedWith is like Unfinished, for a caller that queries the cluster itself. It is the only place that combines the
 // sources of facts, and inspects the machines while query runs.
-func (a *App) UnfinishedWith(ctx context.Context, s *connection.Session, query func(*procedure.Facts)) procedure.Observation {
+func (a *App) UnfinishedWith(ctx context.Context, s *opsconn.Session, query func(*procedure.Facts)) procedure.Observation {
 	resume, roll := make(chan string, 1), make(chan string, 1)
 	go func() { roll <- a.interruptedRoll(ctx, s) }()
 	go func() { resume <- interruptedRecovery(ctx, s) }()
@@ -128,7 +128,7 @@ func (a *App) UnfinishedWith(ctx context.Context, s *connection.Session, query f
 }
 
 // interruptedRecovery returns the command that resumes a quorum recovery, or "".
-func interruptedRecovery(ctx context.Context, s *connection.Session) string {
+func interruptedRecovery(ctx context.Context, s *opsconn.Session) string {
 	c, err := recovery.New(s.Cluster, func(name string) remote.Runner { return s.On(name) }, s)
 	if err != nil { // not a KRaft cluster
 		return ""
@@ -169,14 +169,14 @@ func (a *App) AddedMachines(ctx context.Context, c inventory.Cluster) (added []i
 
 // MachineSession is like UnverifiedSession, but also reaches the machines of [App.AddedMachines], whose declared
 // cluster it returns.
-func (a *App) MachineSession(ctx context.Context) (*connection.Session, inventory.Cluster, error) {
+func (a *App) MachineSession(ctx context.Context) (*opsconn.Session, inventory.Cluster, error) {
 	c, err := a.Cluster(ctx)
 	if err != nil {
 		return nil, c, err
 	}
 	added, declared := a.AddedMachines(ctx, c)
 	c.Machines = append(c.Machines, added...)
-	s, err := connection.Open(ctx, c, a.Connection())
+	s, err := opsconn.Open(ctx, c, a.Connection())
 	if err != nil {
 		return nil, declared, exit.Usage(err)
 	}

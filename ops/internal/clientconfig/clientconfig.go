@@ -17,10 +17,10 @@ import (
 	"strings"
 	"unicode"
 
-	"weir/provision/broker/login"
-	"weir/provision/hint"
+	"weir/provision/kafka/client/login"
 	"weir/provision/kafka/listener"
-	"weir/provision/properties"
+	"weir/provision/machine/properties"
+	"weir/provision/message/hint"
 )
 
 // Config holds a client's bootstrap servers and credentials.

@@ -9,7 +9,7 @@ import (
 	"time"
 	"unicode/utf16"
 
-	"weir/provision/certificate"
+	"weir/provision/kafka/security/certificate"
 )
 
 const (

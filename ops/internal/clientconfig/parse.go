@@ -13,7 +13,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
-	"weir/provision/properties"
+	"weir/provision/machine/properties"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 	"weir/ops/internal/components/hdfs"
 	"weir/ops/internal/components/monitoring"
 	"weir/ops/internal/components/spark"
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
 )
 
@@ -43,7 +43,7 @@ func JobsOf(kind string) *descriptor.Jobs {
 }
 
 // JobWarnings returns the warnings of the cluster's components about a plan that changes or removes jobs.
-func JobWarnings(ctx context.Context, s *connection.Session, declared inventory.Cluster) (warnings []string) {
+func JobWarnings(ctx context.Context, s *opsconn.Session, declared inventory.Cluster) (warnings []string) {
 	for _, c := range All() {
 		if c.JobWarnings != nil && c.Declared(s.Cluster) {
 			warnings = append(warnings, c.JobWarnings(ctx, s, declared)...)
@@ -53,7 +53,7 @@ func JobWarnings(ctx context.Context, s *connection.Session, declared inventory.
 }
 
 // TopicNotes returns the notes of the cluster's components about topics that are about to be removed or created.
-func TopicNotes(ctx context.Context, s *connection.Session, removed, created []string) (notes []string) {
+func TopicNotes(ctx context.Context, s *opsconn.Session, removed, created []string) (notes []string) {
 	for _, c := range All() {
 		if c.TopicNotes != nil && c.Declared(s.Cluster) {
 			notes = append(notes, c.TopicNotes(ctx, s, removed, created)...)

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"weir/provision/catalog"
+	"weir/provision/component/catalog"
 )
 
 func TestAll_CoversCatalog(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"weir/infra/stack"
-	"weir/provision/adopt"
 	"weir/provision/kafka"
+	"weir/provision/kafka/adopt"
 	"weir/provision/zookeeper"
 )
 

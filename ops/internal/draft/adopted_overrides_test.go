@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"weir/infra/stack"
-	"weir/provision/adopt"
 	"weir/provision/kafka"
+	"weir/provision/kafka/adopt"
 )
 
 func TestAdopted_OverridesAndVotersRoundTrip(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 
 	"weir/ops/internal/ui"
 	"weir/provision/remote"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 // OfferedKey is a host key that a machine presented and that the user has not confirmed yet.

@@ -16,7 +16,7 @@ import (
 	"weir/ops/internal/drive"
 	"weir/ops/internal/drive/newfile"
 	"weir/ops/internal/exit"
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 )
 
 func exists(path string) bool {

@@ -15,7 +15,7 @@ import (
 	"weir/infra/stack"
 	"weir/ops/internal/drive/revert"
 	"weir/ops/internal/drive/statestore"
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 )
 
 // ErrNotRecorded indicates that neither the state nor the history has the configuration of the last successful update.

@@ -10,8 +10,8 @@ import (
 
 	"weir/infra/stack"
 	"weir/ops/internal/drive/state"
-	"weir/provision/hint"
 	"weir/provision/inventory"
+	"weir/provision/message/hint"
 )
 
 // inventoryOutput is the output of a Cluster resource that describes the cluster. Its users output has the same name and

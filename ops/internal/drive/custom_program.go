@@ -9,7 +9,7 @@ import (
 	"weir/infra/stack"
 	"weir/ops/internal/drive/state"
 	"weir/ops/internal/drive/statestore"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 )
 
 // CustomProgramError indicates that the stack has resources or outputs from a custom Pulumi program, which ops would

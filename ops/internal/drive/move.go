@@ -13,7 +13,7 @@ import (
 	"gopkg.in/yaml.v3"
 
 	"weir/ops/internal/drive/statestore"
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 	"weir/provision/remote"
 )
 

@@ -28,9 +28,9 @@ import (
 	"weir/ops/internal/drive/newfile"
 	"weir/ops/internal/drive/state"
 	"weir/ops/internal/drive/statestore"
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 	"weir/provision/problem"
-	"weir/provision/programs"
+	"weir/provision/workstation/programs"
 )
 
 // File names in the project directory.

@@ -8,7 +8,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/auto/events"
 	"github.com/pulumi/pulumi/sdk/v3/go/common/apitype"
 
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 )
 
 // Changes counts resources by the operation that was performed on them, such as "create", "update" or "same".

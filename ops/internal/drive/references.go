@@ -8,7 +8,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/common/resource/config"
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 
-	"weir/provision/secretref"
+	"weir/provision/workstation/secretref"
 )
 
 // references returns the secret references in the stack file by key. The parser of the stack file reports invalid ones.

@@ -10,8 +10,8 @@ import (
 
 	"weir/ops/internal/drive/revert"
 	"weir/ops/internal/drive/statestore"
-	"weir/provision/runlog"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
+	"weir/provision/workstation/runlog"
 )
 
 const (

@@ -20,7 +20,7 @@ import (
 	"weir/ops/internal/drive/engine"
 	"weir/ops/internal/drive/revert"
 	"weir/ops/internal/drive/statestore"
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 )
 
 // Event is a Pulumi engine event.

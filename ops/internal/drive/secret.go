@@ -22,7 +22,7 @@ import (
 	"weir/ops/internal/drive/engine"
 	"weir/ops/internal/drive/newfile"
 	"weir/ops/internal/drive/state"
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 )
 
 // SetSecret encrypts a value and stores it in the stack's config. key must not include the namespace. The stack

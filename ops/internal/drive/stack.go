@@ -15,7 +15,7 @@ import (
 	"weir/ops/internal/drive/cli"
 	"weir/ops/internal/drive/state"
 	"weir/ops/internal/drive/statestore"
-	"weir/provision/secretref"
+	"weir/provision/workstation/secretref"
 )
 
 // Options holds the provider's settings for a run.

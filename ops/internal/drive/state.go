@@ -20,7 +20,7 @@ import (
 	"weir/ops/internal/drive/state"
 	"weir/provision/inventory"
 	"weir/provision/remote"
-	"weir/provision/runlog"
+	"weir/provision/workstation/runlog"
 )
 
 // clusterOutput is the name of the stack output that describes the cluster.

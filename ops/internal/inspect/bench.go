@@ -8,10 +8,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/inspect/bench"
-	"weir/provision/phrase"
+	"weir/ops/internal/opsconn"
+	"weir/provision/message/phrase"
 )
 
 // benchFlags holds the flags of the bench subcommands.
@@ -75,7 +75,7 @@ func (a commands) bench(ctx context.Context, mode string, f benchFlags) error {
 	}
 	defer s.Close()
 	if s.Cluster.Kafka == nil {
-		return exit.Usage(connection.ErrNoKafka)
+		return exit.Usage(opsconn.ErrNoKafka)
 	}
 	if _, err := a.Confirm(&app.Consent{Yes: f.yes}, fmt.Sprintf("produce %d records of %d bytes to a temporary topic on cluster %s",
 		f.Records, f.Size, s.Cluster.Name)); err != nil {

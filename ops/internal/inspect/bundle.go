@@ -16,8 +16,8 @@ import (
 	"weir/ops/internal/app"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/inspect/supportbundle"
-	"weir/provision/hint"
-	"weir/provision/phrase"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 )
 
 func (a commands) bundleCommand() *cobra.Command {

@@ -14,17 +14,17 @@ import (
 
 	"weir/infra/stack"
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/inspect/doctor"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify"
 	"weir/ops/internal/inspect/verify/report"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
 	"weir/provision/kafka/procedure"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 	"weir/provision/remote"
 )
 
@@ -83,7 +83,7 @@ func (a commands) diagnose(ctx context.Context) doctor.Report {
 		r.Advise("stack", "run", "the last `ops down` did not finish", "run `ops up` to restore the cluster, or `ops down` to finish removing it")
 		r.RequireUpdate()
 	}
-	s, err := connection.Open(ctx, cluster, a.Connection())
+	s, err := opsconn.Open(ctx, cluster, a.Connection())
 	if !r.Check("cluster", "description", err, phrase.Count(len(cluster.Machines), "machine"), "fix the stack file or the inventory") {
 		return r.Conclude()
 	}
@@ -100,7 +100,7 @@ func (a commands) diagnose(ctx context.Context) doctor.Report {
 const doctorGrace = 3 * time.Second
 
 // diagnoseCluster runs the read-only checks of ops verify, and lists the causes of their findings before the rest.
-func (a commands) diagnoseCluster(ctx context.Context, r *doctor.Report, s *connection.Session, changing bool) {
+func (a commands) diagnoseCluster(ctx context.Context, r *doctor.Report, s *opsconn.Session, changing bool) {
 	var grace time.Duration
 	if r.Conclude().Well { // otherwise, waiting cannot change the exit code
 		grace = doctorGrace
@@ -280,7 +280,7 @@ func (a commands) checkAddedMachines(ctx context.Context, r *doctor.Report, c in
 }
 
 // checkQuorum looks for a lost quorum. If an update is unfinished, the voters can include nodes that only the stack file has.
-func (a commands) checkQuorum(ctx context.Context, r *doctor.Report, s *connection.Session, unfinished bool) {
+func (a commands) checkQuorum(ctx context.Context, r *doctor.Report, s *opsconn.Session, unfinished bool) {
 	var declared inventory.Cluster
 	if unfinished && s.IsKRaft() {
 		if all, pending, err := a.PendingSession(ctx); err == nil {

@@ -19,10 +19,10 @@ import (
 	"weir/infra/stack"
 	"weir/ops/internal/components"
 	"weir/ops/internal/components/descriptor"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/inspect/top"
-	"weir/provision/hint"
+	"weir/ops/internal/opsconn"
+	"weir/provision/message/hint"
 )
 
 func (a commands) openCommand() *cobra.Command {
@@ -51,7 +51,7 @@ local port over SSH until you press Ctrl-C.` + help,
 			if len(args) > 0 {
 				return a.openComponent(c.Context(), withUI[slices.Index(names, args[0])], job, port, !noBrowser)
 			}
-			return a.withCalculator(c.Context(), job, func(ctx context.Context, _ *connection.Session, calculator top.Calculator) error {
+			return a.withCalculator(c.Context(), job, func(ctx context.Context, _ *opsconn.Session, calculator top.Calculator) error {
 				if calculator.Job.MetricsAddress == "" {
 					return hint.Wrap(fmt.Errorf("job %s has no web UI", calculator.Job.Name), "show the most popular pages with `ops top`")
 				}

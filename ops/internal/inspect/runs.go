@@ -10,8 +10,8 @@ import (
 	"weir/ops/internal/app"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/inspect/runs"
-	"weir/provision/hint"
-	"weir/provision/runlog"
+	"weir/provision/message/hint"
+	"weir/provision/workstation/runlog"
 )
 
 func (a commands) runsCommand() *cobra.Command {

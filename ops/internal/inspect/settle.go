@@ -9,14 +9,14 @@ import (
 
 	"weir/ops/internal/app"
 	"weir/ops/internal/components"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify"
 	"weir/ops/internal/inspect/verify/report"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 // settleTimeout bounds the wait for a cluster to become healthy after a change. Jobs must restore their state
@@ -38,7 +38,7 @@ func SettleTimeout(c inventory.Cluster) time.Duration {
 // failed checks until they pass or wait has elapsed. A cluster whose servers are still starting, or whose checks did not
 // complete, always gets its [SettleTimeout].
 func VerifySettled(ctx context.Context, a *app.App, cluster inventory.Cluster, wait time.Duration) (report.Report, error) {
-	session, err := connection.Open(ctx, cluster, a.Connection())
+	session, err := opsconn.Open(ctx, cluster, a.Connection())
 	if err != nil {
 		return report.Report{}, err
 	}
@@ -94,7 +94,7 @@ const settlePause = 2 * time.Second
 
 // electPreferredLeaders runs a preferred leader election. Kafka does this automatically only minutes after a
 // broker returns, and never for a small imbalance.
-func electPreferredLeaders(ctx context.Context, session *connection.Session) error {
+func electPreferredLeaders(ctx context.Context, session *opsconn.Session) error {
 	declared := session.Cluster.Kafka
 	version, known := kafka.LookUp(declared.Version)
 	if !known {

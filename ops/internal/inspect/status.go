@@ -10,14 +10,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
 	"weir/provision/kafka/procedure"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 // statusInterval is the default for --interval. It is short enough to see a leader move, and polling at this
@@ -85,13 +85,13 @@ func (a commands) addedSession(ctx context.Context, c inventory.Cluster) (status
 	if len(machines) == 0 {
 		return status.Added{}, nil
 	}
-	s, err := connection.Open(ctx, declared, a.Connection())
+	s, err := opsconn.Open(ctx, declared, a.Connection())
 	return status.Added{Session: s, Machines: machines}, err
 }
 
 // collectStatus returns the status of the cluster, including its unfinished procedures and the machines that they
 // have added.
-func (a commands) collectStatus(ctx context.Context, s *connection.Session, added status.Added, skip ...string) status.Status {
+func (a commands) collectStatus(ctx context.Context, s *opsconn.Session, added status.Added, skip ...string) status.Status {
 	machines := make(chan []status.Machine, 1)
 	go func() { machines <- added.Probe(ctx) }()
 	var found status.Status
@@ -125,7 +125,7 @@ func (a commands) showStatus(ctx context.Context, c inventory.Cluster, found sta
 const clearScreen = "\x1b[H\x1b[2J"
 
 // watchStatus prints the status repeatedly. On a terminal, it redraws in place.
-func (a commands) watchStatus(ctx context.Context, s *connection.Session, added status.Added, edits []string, interval time.Duration, f app.Format) (last error) {
+func (a commands) watchStatus(ctx context.Context, s *opsconn.Session, added status.Added, edits []string, interval time.Duration, f app.Format) (last error) {
 	traffic := status.SampleTraffic(ctx, s, status.TrafficSample)
 	for ctx.Err() == nil {
 		found := a.collectStatus(ctx, s, added, verify.Listeners, verify.Cleaner)

@@ -13,11 +13,11 @@ import (
 	"weir/infra/stack"
 	"weir/jobs/popularity/web"
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/inspect/top"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 // asCSV selects CSV output.
@@ -56,7 +56,7 @@ it is printed once. Numbers in JSON and CSV output are not rounded.`,
   ops top --view today -o csv >today.csv`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return a.withCalculator(c.Context(), job, func(ctx context.Context, s *connection.Session, calculator top.Calculator) error {
+			return a.withCalculator(c.Context(), job, func(ctx context.Context, s *opsconn.Session, calculator top.Calculator) error {
 				query := func() (web.Top, error) { return calculator.Query(ctx, view, n) }
 				if calculator.Job.MetricsAddress == "" {
 					client, err := s.Client(ctx)
@@ -85,7 +85,7 @@ it is printed once. Numbers in JSON and CSV output are not rounded.`,
 }
 
 // withCalculator opens a session and calls do with the named calculator.
-func (a commands) withCalculator(ctx context.Context, name string, do func(context.Context, *connection.Session, top.Calculator) error) error {
+func (a commands) withCalculator(ctx context.Context, name string, do func(context.Context, *opsconn.Session, top.Calculator) error) error {
 	s, err := a.UnverifiedSession(ctx) // a calculator can be queried even while brokers are down
 	if err != nil {
 		return err

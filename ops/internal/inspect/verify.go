@@ -11,14 +11,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/inspect/verify"
 	"weir/ops/internal/inspect/verify/report"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
 	"weir/provision/kafka/procedure"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 const (
@@ -99,7 +99,7 @@ Available checks: ` + strings.Join(verify.Names(), ", ") + `.`,
 }
 
 func (a commands) runVerify(ctx context.Context, cluster inventory.Cluster, f verifyFlags) (exit.Code, error) {
-	session, err := connection.Open(ctx, cluster, a.Connection())
+	session, err := opsconn.Open(ctx, cluster, a.Connection())
 	if err != nil {
 		return exit.Failed, err
 	}
@@ -129,7 +129,7 @@ func (a commands) runVerify(ctx context.Context, cluster inventory.Cluster, f ve
 
 // watchVerify runs the checks repeatedly and prints each report until ctx is done. An interrupted run is not
 // reported.
-func (a commands) watchVerify(ctx context.Context, session *connection.Session, f verifyFlags) (code exit.Code, err error) {
+func (a commands) watchVerify(ctx context.Context, session *opsconn.Session, f verifyFlags) (code exit.Code, err error) {
 	healthy := true
 	for {
 		found := verify.Run(ctx, session, f.options)
@@ -148,7 +148,7 @@ func (a commands) watchVerify(ctx context.Context, session *connection.Session, 
 }
 
 // verifyUntil repeats the checks until the cluster is healthy, and prints the last report.
-func (a commands) verifyUntil(ctx context.Context, session *connection.Session, f verifyFlags) (exit.Code, error) {
+func (a commands) verifyUntil(ctx context.Context, session *opsconn.Session, f verifyFlags) (exit.Code, error) {
 	wait := timeout.Scaled(ctx, healthyTimeout)
 	if f.options.Timeout > 0 {
 		wait, f.options.Timeout = f.options.Timeout, 0

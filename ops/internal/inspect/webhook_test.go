@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"weir/ops/internal/app/apptest"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/inspect/verify"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
 	"weir/provision/remote"
 	"weir/testenv/child"
@@ -71,7 +71,7 @@ func TestVerifyUntil_PostsOnceWhenItGivesUp(t *testing.T) {
 				ctx, interrupt := context.WithCancel(t.Context())
 				defer interrupt()
 				cluster := inventory.Cluster{Name: "prod", Machines: []inventory.Machine{{Name: "a", Address: "127.0.0.1"}}}
-				session, err := connection.Open(ctx, cluster, connection.Options{Connect: func(context.Context, remote.Host) (connection.Connection, error) {
+				session, err := opsconn.Open(ctx, cluster, opsconn.Options{Connect: func(context.Context, remote.Host) (opsconn.Connection, error) {
 					return nil, errors.New("the machine is down")
 				}})
 				if err != nil {

@@ -10,17 +10,17 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics"
-	"weir/provision/hint"
 	"weir/provision/inventory"
-	"weir/provision/journal"
 	"weir/provision/machine"
-	"weir/provision/mount"
+	"weir/provision/machine/journal"
+	"weir/provision/machine/mount"
+	"weir/provision/message/hint"
 	"weir/provision/preflight"
 	"weir/provision/remote"
-	"weir/provision/runlog"
+	"weir/provision/workstation/runlog"
 )
 
 func (a commands) diskCommand() *cobra.Command {
@@ -91,7 +91,7 @@ func (a commands) acceptMount(ctx context.Context, name string, consent *app.Con
 }
 
 // movedDirs returns the data directories of a machine that are not on their recorded mounts.
-func movedDirs(ctx context.Context, s *connection.Session, name string) ([]mount.Directory, error) {
+func movedDirs(ctx context.Context, s *opsconn.Session, name string) ([]mount.Directory, error) {
 	dirs, err := s.Mounts(ctx, name)
 	if err != nil {
 		return nil, err
@@ -136,12 +136,12 @@ func (a commands) checksStorage() bool {
 }
 
 // changeMachine calls do with the machine's lock, and logs the run.
-func (a commands) changeMachine(ctx context.Context, s *connection.Session, m inventory.Machine, do func(remote.Runner, *runlog.Log) error) error {
+func (a commands) changeMachine(ctx context.Context, s *opsconn.Session, m inventory.Machine, do func(remote.Runner, *runlog.Log) error) error {
 	return a.changeMachines(ctx, s, []string{m.Name}, func(log *runlog.Log) error { return do(s.On(m.Name), log) })
 }
 
 // changeMachines calls do with the locks of several machines, and logs the run.
-func (a commands) changeMachines(ctx context.Context, s *connection.Session, names []string, do func(*runlog.Log) error) error {
+func (a commands) changeMachines(ctx context.Context, s *opsconn.Session, names []string, do func(*runlog.Log) error) error {
 	logs, stack, err := a.RunLogs()
 	if err != nil {
 		return err

@@ -9,17 +9,17 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/machines/reclaim"
-	"weir/ops/internal/machines/roll"
-	"weir/provision/health"
-	"weir/provision/hint"
+	"weir/ops/internal/machines/rollcmd"
+	"weir/ops/internal/opsconn"
+	"weir/provision/fleet/health"
 	"weir/provision/inventory"
 	"weir/provision/kafka/procedure"
-	"weir/provision/phrase"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 	"weir/provision/remote"
-	"weir/provision/runlog"
+	"weir/provision/workstation/runlog"
 )
 
 func (a commands) freeCommand() *cobra.Command {
@@ -83,7 +83,7 @@ func (a commands) free(ctx context.Context, name string, consent *app.Consent) e
 	if err := a.Unfinished(ctx, s).Check(procedure.DiskRepair); err != nil {
 		return err
 	}
-	gates, err := roll.NewBrokers(s, true, func(machine string, found health.Findings) { a.Console.Warn(machine + ": " + found.Err().Error()) })
+	gates, err := rollcmd.NewBrokers(s, true, func(machine string, found health.Findings) { a.Console.Warn(machine + ": " + found.Err().Error()) })
 	if err != nil {
 		return err
 	}
@@ -102,7 +102,7 @@ func (a commands) free(ctx context.Context, name string, consent *app.Consent) e
 	return a.changeMachine(ctx, s, m, func(_ remote.Runner, log *runlog.Log) error { return a.runFree(ctx, b, plan, log) })
 }
 
-func brokerMachine(s *connection.Session, name string) (inventory.Machine, error) {
+func brokerMachine(s *opsconn.Session, name string) (inventory.Machine, error) {
 	m, err := s.Cluster.Machine(name)
 	if _, known := s.BrokerDisks()[name]; err == nil && !known {
 		err = hint.Wrap(fmt.Errorf("machine %s has no broker, so it has no replicas to delete", name), "enlarge its disk (docs/data.md#a-full-disk)")

@@ -10,17 +10,17 @@ import (
 
 	"weir/ops/internal/app"
 	"weir/ops/internal/components"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
-	"weir/ops/internal/machines/roll"
+	"weir/ops/internal/machines/rollcmd"
 	"weir/ops/internal/machines/trim"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
-	"weir/provision/health"
-	"weir/provision/hint"
+	"weir/provision/fleet/health"
 	"weir/provision/inventory"
 	"weir/provision/kafka/procedure"
-	"weir/provision/phrase"
-	"weir/provision/runlog"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
+	"weir/provision/workstation/runlog"
 )
 
 // clusterFlags are the flags of ops disk free that apply only without a machine.
@@ -109,7 +109,7 @@ func (a commands) showTopics(found trim.Cluster, consent *app.Consent) error {
 }
 
 // confirmTrim shows the plan, and reports whether to carry it out.
-func (a commands) confirmTrim(ctx context.Context, s *connection.Session, plan trim.Plan, consent *app.Consent) (bool, error) {
+func (a commands) confirmTrim(ctx context.Context, s *opsconn.Session, plan trim.Plan, consent *app.Consent) (bool, error) {
 	if err := errors.Join(plan.Write(a.Console.Out, a.Console.OutStyle), plan.Check()); err != nil {
 		return false, err
 	}
@@ -137,8 +137,8 @@ func (a commands) confirmTrim(ctx context.Context, s *connection.Session, plan t
 	return err == nil, err
 }
 
-func (a commands) runTrim(ctx context.Context, s *connection.Session, plan trim.Plan, request trim.Request, log *runlog.Log) error {
-	gates, err := roll.NewBrokers(s, true, func(machine string, found health.Findings) { a.Console.Warn(machine + ": " + found.Err().Error()) })
+func (a commands) runTrim(ctx context.Context, s *opsconn.Session, plan trim.Plan, request trim.Request, log *runlog.Log) error {
+	gates, err := rollcmd.NewBrokers(s, true, func(machine string, found health.Findings) { a.Console.Warn(machine + ": " + found.Err().Error()) })
 	if err != nil {
 		return err
 	}
@@ -165,7 +165,7 @@ func (a commands) runTrim(ctx context.Context, s *connection.Session, plan trim.
 	return nil
 }
 
-func (a commands) warnOfGroups(ctx context.Context, s *connection.Session, request trim.Request, plan trim.Plan) {
+func (a commands) warnOfGroups(ctx context.Context, s *opsconn.Session, request trim.Request, plan trim.Plan) {
 	if request.Topic == "" {
 		return
 	}

@@ -7,7 +7,7 @@ import (
 	"weir/ops/internal/machines/reclaim"
 	"weir/provision/inventory"
 	"weir/provision/remote"
-	"weir/provision/runlog"
+	"weir/provision/workstation/runlog"
 )
 
 // resumeRebuild continues an ops disk free that was interrupted while the broker was copying its replicas.

@@ -9,11 +9,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/machines/exec"
-	"weir/provision/hint"
-	"weir/provision/runlog"
+	"weir/ops/internal/opsconn"
+	"weir/provision/message/hint"
+	"weir/provision/workstation/runlog"
 )
 
 // execTimeout is the default for --timeout.
@@ -57,7 +57,7 @@ The command line is recorded in the run log and in each machine's journal; the o
 
 // splitArgs splits words at "--" into machine names and a command. If none of the words before "--" is a
 // machine, they are treated as part of the command.
-func splitArgs(s *connection.Session, words []string, dash int) (machines, line []string, err error) {
+func splitArgs(s *opsconn.Session, words []string, dash int) (machines, line []string, err error) {
 	if dash <= 0 || dash == len(words) {
 		return nil, words, nil
 	}

@@ -5,12 +5,12 @@ import (
 	"strings"
 	"testing"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
 )
 
 func TestSplitArgs(t *testing.T) {
-	s := &connection.Session{Cluster: inventory.Cluster{Machines: []inventory.Machine{{Name: "m1"}, {Name: "m2"}}}}
+	s := &opsconn.Session{Cluster: inventory.Cluster{Machines: []inventory.Machine{{Name: "m1"}, {Name: "m2"}}}}
 	for name, c := range map[string]struct {
 		words          []string
 		dash           int

@@ -10,14 +10,14 @@ import (
 	"weir/infra/stack"
 	"weir/jobs/popularity/request"
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/opsconn"
 	"weir/provision/fleet"
-	"weir/provision/hint"
 	"weir/provision/inventory"
 	"weir/provision/machine"
+	"weir/provision/message/hint"
 	"weir/provision/remote"
-	"weir/provision/runlog"
+	"weir/provision/workstation/runlog"
 )
 
 // jobVerb is a subcommand that acts on a job's service.
@@ -115,7 +115,7 @@ func (a commands) job(ctx context.Context, v jobVerb, name string, yes bool) err
 
 // changeJob applies a verb to a job's service while holding the machine's lock.
 func (a commands) changeJob(ctx context.Context, v jobVerb, j inventory.Job, m inventory.Machine, log *runlog.Log) error {
-	pool := connection.NewPool(nil)
+	pool := opsconn.NewPool(nil)
 	defer pool.Close()
 	plan := machine.Plan{Machine: m.Name}
 	for _, action := range v.actions {

@@ -12,9 +12,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/machines/logs"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
 )
@@ -92,7 +92,7 @@ func (a commands) logs(ctx context.Context, f logFlags, machines []string) error
 }
 
 // query returns the query for the flags. declared has the services of the machines that an unfinished update has added.
-func (f logFlags) query(s *connection.Session, declared inventory.Cluster, machines []string, now time.Time) (logs.Query, error) {
+func (f logFlags) query(s *opsconn.Session, declared inventory.Cluster, machines []string, now time.Time) (logs.Query, error) {
 	q := logs.Query{Lines: f.lines, Machines: machines}
 	var err error
 	if q.Since, err = logs.Since(f.since, now); err != nil {
@@ -133,7 +133,7 @@ func (f logFlags) query(s *connection.Session, declared inventory.Cluster, machi
 
 // chosenMachines returns the named machines without duplicates, or all machines if names is empty. It returns
 // an error for an unknown name.
-func chosenMachines(s *connection.Session, names []string) ([]string, error) {
+func chosenMachines(s *opsconn.Session, names []string) ([]string, error) {
 	var all []string
 	for _, m := range s.Cluster.Machines {
 		all = append(all, m.Name)
@@ -153,7 +153,7 @@ func chosenMachines(s *connection.Session, names []string) ([]string, error) {
 	return chosen, nil
 }
 
-func (a commands) follow(ctx context.Context, s *connection.Session, q logs.Query, show func(logs.Entry)) error {
+func (a commands) follow(ctx context.Context, s *opsconn.Session, q logs.Query, show func(logs.Entry)) error {
 	failed := false
 	err := logs.Follow(ctx, s, q, show, func(lost logs.Failure) {
 		failed = true
@@ -166,7 +166,7 @@ func (a commands) follow(ctx context.Context, s *connection.Session, q logs.Quer
 }
 
 // entryWriter returns a function that prints log entries as text or JSON.
-func (a commands) entryWriter(s *connection.Session, f app.Format) func(logs.Entry) {
+func (a commands) entryWriter(s *opsconn.Session, f app.Format) func(logs.Entry) {
 	if f == app.JSON {
 		e := json.NewEncoder(a.Console.Out)
 		return func(entry logs.Entry) { _ = e.Encode(entry) } // a closed pipe terminates the process anyway

@@ -13,17 +13,17 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/machines/maintenance"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/demotion"
 	"weir/provision/kafka/procedure"
-	"weir/provision/phrase"
-	"weir/provision/runlog"
+	"weir/provision/kafka/procedure/demotion"
+	"weir/provision/message/phrase"
+	"weir/provision/workstation/runlog"
 )
 
 // maxReasonBytes keeps the record small, because every health check fetches it.
@@ -102,12 +102,12 @@ func (a commands) maintain(ctx context.Context, r maintenance.Request, consent *
 	return a.runMaintenance(ctx, r, plan, consent, format)
 }
 
-func brokerID(s *connection.Session, machine string) (int32, error) {
+func brokerID(s *opsconn.Session, machine string) (int32, error) {
 	if _, err := s.Cluster.Machine(machine); err != nil {
 		return 0, err
 	}
 	if s.Cluster.Kafka == nil {
-		return 0, connection.ErrNoKafka
+		return 0, opsconn.ErrNoKafka
 	}
 	id, has := s.Cluster.Kafka.Brokers[machine]
 	if !has {

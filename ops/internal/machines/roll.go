@@ -16,27 +16,27 @@ import (
 
 	"weir/ops/internal/app"
 	"weir/ops/internal/components"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
-	"weir/ops/internal/machines/roll"
-	"weir/ops/internal/machines/roll/record"
+	"weir/ops/internal/machines/rollcmd"
+	"weir/ops/internal/machines/rollcmd/record"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui"
 	"weir/ops/internal/ui/table"
 	"weir/provision/fleet"
-	"weir/provision/health"
-	"weir/provision/hint"
+	"weir/provision/fleet/health"
+	"weir/provision/fleet/rollout"
 	"weir/provision/kafka/procedure"
-	"weir/provision/kafka/receipt/probe"
+	"weir/provision/kafka/procedure/receipt/probe"
 	"weir/provision/machine"
-	"weir/provision/phrase"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 	"weir/provision/remote"
-	"weir/provision/rollout"
-	"weir/provision/runlog"
+	"weir/provision/workstation/runlog"
 )
 
 // rollFlags holds the flags of the roll command.
 type rollFlags struct {
-	roll.Options
+	rollcmd.Options
 	underReplicated, dry, yes, outage bool
 	format                            *app.Format
 }
@@ -159,12 +159,12 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 	}
 	var warned sync.Map // gates are polled repeatedly
 	var log *runlog.Log // set once the run has started
-	var brokers *roll.Brokers
+	var brokers *rollcmd.Brokers
 	if f.Component == "" && !(f.Reboot && s.Cluster.Kafka == nil) {
 		if s.Cluster.Kafka == nil {
-			return exit.Usage(connection.ErrNoKafka)
+			return exit.Usage(opsconn.ErrNoKafka)
 		}
-		brokers, err = roll.NewBrokers(s, f.underReplicated, func(machine string, found health.Findings) {
+		brokers, err = rollcmd.NewBrokers(s, f.underReplicated, func(machine string, found health.Findings) {
 			text := machine + ": " + found.Err().Error()
 			if _, again := warned.LoadOrStore(text, true); !again {
 				log.Write(runlog.Entry{Warning: text})
@@ -181,7 +181,7 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 	unfinished.Unfinished = slices.DeleteFunc(unfinished.Unfinished, func(u procedure.Unfinished) bool { return u.Kind == procedure.RollingRestart })
 	a.NoteUnfinished(unfinished)
 	if f.IfRequired && !f.Reboot && brokers != nil && !f.dry && len(f.Only) == 0 {
-		if plan, needed := roll.PlanOutage(ctx, s, brokers); needed {
+		if plan, needed := rollcmd.PlanOutage(ctx, s, brokers); needed {
 			if err := cmp.Or(unfinished.Check(procedure.RollingRestart), a.CheckNoRun(), confirmOutage(plan, f)); err != nil {
 				return err
 			}
@@ -192,9 +192,9 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 			})
 		}
 	}
-	earlier := roll.History{Record: a.Rolls(s).Read(ctx), UpdatedSince: func(since time.Time) bool { return a.UpdatedSince(ctx, since) }}
-	plan, err := roll.Prepare(ctx, s, brokers, f.Options, earlier, a.Console.Now())
-	var rejected roll.Rejected
+	earlier := rollcmd.History{Record: a.Rolls(s).Read(ctx), UpdatedSince: func(since time.Time) bool { return a.UpdatedSince(ctx, since) }}
+	plan, err := rollcmd.Prepare(ctx, s, brokers, f.Options, earlier, a.Console.Now())
+	var rejected rollcmd.Rejected
 	if errors.As(err, &rejected) {
 		return exit.Usage(err)
 	}
@@ -234,7 +234,7 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 }
 
 // confirmOutage does not accept --yes, because a scheduled run must not stop brokers that still serve their clients.
-func confirmOutage(plan roll.Plan, f rollFlags) error {
+func confirmOutage(plan rollcmd.Plan, f rollFlags) error {
 	if f.outage {
 		return nil
 	}
@@ -262,15 +262,15 @@ func (a commands) withRun(err error) error {
 	return err
 }
 
-func (a commands) showRoll(plan roll.Plan, f app.Format) error {
-	return a.Show(f, plan, func(w io.Writer, style table.Style) error { return roll.Write(w, plan, style) })
+func (a commands) showRoll(plan rollcmd.Plan, f app.Format) error {
+	return a.Show(f, plan, func(w io.Writer, style table.Style) error { return rollcmd.Write(w, plan, style) })
 }
 
 // confirmRoll prints the plan and prompts for confirmation. It returns an error if the rolling restart cannot
 // start.
-func (a commands) confirmRoll(plan roll.Plan, yes bool) error {
+func (a commands) confirmRoll(plan rollcmd.Plan, yes bool) error {
 	var text strings.Builder
-	if err := roll.Write(&text, plan, a.Console.ErrStyle); err != nil {
+	if err := rollcmd.Write(&text, plan, a.Console.ErrStyle); err != nil {
 		return err
 	}
 	if _, err := io.WriteString(a.Console.Err, a.ExpandCommands(text.String())); err != nil {
@@ -291,7 +291,7 @@ func (a commands) confirmRoll(plan roll.Plan, yes bool) error {
 	return err
 }
 
-func (a commands) runRoll(ctx context.Context, s *connection.Session, plan roll.Plan, f rollFlags, w fleet.Canary, log *runlog.Log) error {
+func (a commands) runRoll(ctx context.Context, s *opsconn.Session, plan rollcmd.Plan, f rollFlags, w fleet.Canary, log *runlog.Log) error {
 	// Use a separate pool, because the session's short timeouts are meant for interactive queries.
 	pool := a.Machines(remote.NewPool())
 	defer pool.Close()
@@ -315,7 +315,7 @@ func (a commands) runRoll(ctx context.Context, s *connection.Session, plan roll.
 		log.Write(runlog.Entry{Roll: &r})
 		begun = append(begun, record.Roll{Roll: r, Run: log.ID()})
 	}
-	err := roll.Run(ctx, &fleet.Fleet{Pool: pool, Holder: runlog.Begin{}.WithCurrentProcess().Holder()}, s, plan, f.Options, observers)
+	err := rollcmd.Run(ctx, &fleet.Fleet{Pool: pool, Holder: runlog.Begin{}.WithCurrentProcess().Holder()}, s, plan, f.Options, observers)
 	if err == nil && len(begun) > 0 {
 		save(a.Rolls(s).Finish)
 	}
@@ -334,13 +334,13 @@ func (a commands) runRoll(ctx context.Context, s *connection.Session, plan roll.
 }
 
 // observe returns observers that print and log the steps of a rolling restart.
-func observe(progress *ui.Progress, w fleet.Canary, log *runlog.Log) roll.Observers {
+func observe(progress *ui.Progress, w fleet.Canary, log *runlog.Log) rollcmd.Observers {
 	gates, logStep := runlog.Gates(log.Write), app.LogSteps(log)
 	showWith := func(show func(who, what string)) func(machine, text string) {
 		return func(machine, text string) { show(cmp.Or(machine, "cluster"), table.Clean(text)) }
 	}
 	display := rollout.Display(showWith(progress.RecordActivity), showWith(progress.Step))
-	return roll.Observers{
+	return rollcmd.Observers{
 		Canary: w,
 		Step: func(e machine.Event) {
 			logStep(e)

@@ -9,7 +9,7 @@ import (
 	"weir/ops/internal/machines/exec"
 	"weir/provision/inventory"
 	"weir/provision/machine"
-	"weir/provision/runlog"
+	"weir/provision/workstation/runlog"
 )
 
 // redactArgs masks the cluster's SSH secrets, and anything that is named like a secret, in the logged command line.

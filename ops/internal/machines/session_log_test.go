@@ -13,10 +13,10 @@ import (
 
 	"weir/ops/internal/app/apptest"
 	"weir/ops/internal/exit"
-	"weir/provision/journal"
+	"weir/provision/machine/journal"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
-	"weir/provision/runlog"
+	"weir/provision/workstation/runlog"
 )
 
 // noTunnel is a network with one machine, which only runs scripts.

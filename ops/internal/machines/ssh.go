@@ -8,12 +8,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/machines/exec"
-	"weir/provision/journal"
+	"weir/ops/internal/opsconn"
+	"weir/provision/machine/journal"
 	"weir/provision/remote"
-	"weir/provision/runlog"
+	"weir/provision/workstation/runlog"
 )
 
 func (a commands) sshCommand() *cobra.Command {
@@ -64,7 +64,7 @@ func (a commands) ssh(ctx context.Context, name string, command []string) error 
 
 // shell runs a command line, or a shell if it is empty, and returns its exit code.
 func (a commands) shell(ctx context.Context, host remote.Host, line string) (int, error) {
-	pool := connection.NewPool(nil)
+	pool := opsconn.NewPool(nil)
 	defer pool.Close() // the shell has exited, so a close error is harmless
 	client, err := pool.Get(ctx, host)
 	if err != nil {

@@ -11,23 +11,23 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/group"
 	"weir/ops/internal/ui/table"
-	"weir/provision/hint"
-	"weir/provision/journal"
+	"weir/provision/fleet/rollout"
 	"weir/provision/kafka"
 	"weir/provision/kafka/procedure"
-	"weir/provision/kafka/recovery"
-	"weir/provision/kafka/remedy"
+	"weir/provision/kafka/procedure/recovery"
+	"weir/provision/kafka/procedure/remedy"
 	"weir/provision/machine"
-	"weir/provision/parallel"
-	"weir/provision/phrase"
+	"weir/provision/machine/journal"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 	"weir/provision/remote"
-	"weir/provision/rollout"
-	"weir/provision/runlog"
-	"weir/provision/timeout"
+	"weir/provision/remote/parallel"
+	"weir/provision/remote/timeout"
+	"weir/provision/workstation/runlog"
 )
 
 type recoverFlags struct {
@@ -187,7 +187,7 @@ func (a commands) confirm(f recoverFlags, cluster string) error {
 	return err
 }
 
-func (a commands) run(ctx context.Context, s *connection.Session, plan *recovery.Plan, f recoverFlags, held locks) error {
+func (a commands) run(ctx context.Context, s *opsconn.Session, plan *recovery.Plan, f recoverFlags, held locks) error {
 	progress, log := a.Console.NewProgress(), a.Log()
 	defer progress.StartHeartbeat("recovering the quorum")()
 	warn := func(text string) {
@@ -219,7 +219,7 @@ func (a commands) run(ctx context.Context, s *connection.Session, plan *recovery
 }
 
 // checkCommittedOffsets warns about groups that have consumed records which the recovered log no longer has.
-func checkCommittedOffsets(ctx context.Context, s *connection.Session, warn func(string)) {
+func checkCommittedOffsets(ctx context.Context, s *opsconn.Session, warn func(string)) {
 	var groups []group.Description
 	err := rollout.Wait(ctx, timeout.Scaled(ctx, app.ReadTimeout), func(ctx context.Context) (err error) {
 		var problems []string // coordinators load their offsets after the last election
@@ -248,7 +248,7 @@ func checkCommittedOffsets(ctx context.Context, s *connection.Session, warn func
 type locks []*machine.Lock
 
 // lock returns the locks that it acquired, also with an error. It skips unreachable machines, which the plan handles.
-func lock(ctx context.Context, s *connection.Session, machines []string) (locks, error) {
+func lock(ctx context.Context, s *opsconn.Session, machines []string) (locks, error) {
 	held := make(locks, len(machines))
 	err := parallel.Each(machines, func(name string) (err error) {
 		held[slices.Index(machines, name)], err = machine.Acquire(ctx, s.On(name), runlog.Begin{}.WithCurrentProcess().Holder())

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"weir/ops/internal/app"
-	"weir/provision/rollout"
-	"weir/provision/timeout"
+	"weir/provision/fleet/rollout"
+	"weir/provision/remote/timeout"
 )
 
 func TestResumeCommand_KeepsFlags(t *testing.T) {

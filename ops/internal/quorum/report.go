@@ -8,9 +8,9 @@ import (
 
 	"weir/ops/internal/ui/table"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/recovery"
-	"weir/provision/kafka/remedy"
-	"weir/provision/phrase"
+	"weir/provision/kafka/procedure/recovery"
+	"weir/provision/kafka/procedure/remedy"
+	"weir/provision/message/phrase"
 )
 
 // describe returns the plan as text: the nodes, the partitions at risk, and the steps.

@@ -5,17 +5,17 @@ import (
 	"maps"
 	"slices"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/drive/state"
-	"weir/provision/departure"
+	"weir/ops/internal/opsconn"
+	"weir/provision/fleet/departure"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
-	"weir/provision/kafka/recovery"
+	"weir/provision/kafka/procedure/recovery"
 	"weir/provision/remote"
 )
 
 // undeclaredSession returns a session that also reaches the machines which only the stack's state records.
-func (a commands) undeclaredSession(ctx context.Context, c inventory.Cluster) (*connection.Session, []recovery.Undeclared, error) {
+func (a commands) undeclaredSession(ctx context.Context, c inventory.Cluster) (*opsconn.Session, []recovery.Undeclared, error) {
 	var undeclared []recovery.Undeclared
 	if p, err := a.Project(); err == nil { // an inventory file comes without a state
 		undeclared = undeclaredMachines(p.State(a.Stack), c)
@@ -27,7 +27,7 @@ func (a commands) undeclaredSession(ctx context.Context, c inventory.Cluster) (*
 	if err := a.Unlock(c.Machines[known:]); err != nil {
 		return nil, nil, err
 	}
-	s, err := connection.Open(ctx, c, a.Connection())
+	s, err := opsconn.Open(ctx, c, a.Connection())
 	for i, m := range undeclared {
 		undeclared[i].Runner = s.On(m.Name)
 	}

@@ -6,7 +6,7 @@ import (
 
 	"weir/ops/internal/drive/state"
 	"weir/provision/inventory"
-	"weir/provision/kafka/recovery"
+	"weir/provision/kafka/procedure/recovery"
 	"weir/provision/remote"
 )
 

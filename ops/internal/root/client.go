@@ -13,7 +13,7 @@ import (
 
 	"weir/ops/internal/app"
 	"weir/ops/internal/drive"
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 )
 
 // clientVariable holds the default of --client-config.

@@ -7,9 +7,9 @@ import (
 
 	"weir/ops/internal/app"
 	"weir/ops/internal/ui"
-	"weir/provision/hint"
-	"weir/provision/programs"
+	"weir/provision/message/hint"
 	"weir/provision/remote"
+	"weir/provision/workstation/programs"
 )
 
 // Commands that act on a cluster, by their [subject]. All accept --stack, and the first list also accepts --inventory.

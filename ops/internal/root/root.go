@@ -17,10 +17,10 @@ import (
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/subnet"
-	"weir/provision/broker"
-	"weir/provision/hint"
-	"weir/provision/secretref"
-	"weir/provision/timeout"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/message/hint"
+	"weir/provision/remote/timeout"
+	"weir/provision/workstation/secretref"
 )
 
 // Execute runs a command line and returns its exit code.
@@ -98,7 +98,7 @@ run ops verify to prove that the cluster is healthy.
 	acceptFormerFlags(root)
 	relaxFlagParsing(root)
 	acceptFormerCommands(root)
-	a.Console.ExpandCommands = func(text string) string { return renderCommands(a, broker.Humanize(text)) }
+	a.Console.ExpandCommands = func(text string) string { return renderCommands(a, adminapi.Humanize(text)) }
 	for _, c := range slices.Concat(root.Commands(), find(root, "stack").Commands()) {
 		hintStack(c)
 	}

@@ -13,8 +13,8 @@ import (
 	"weir/ops/internal/app"
 	"weir/ops/internal/ui/table"
 	"weir/provision/kafka"
-	"weir/provision/programs"
-	"weir/provision/systemd"
+	"weir/provision/machine/systemd"
+	"weir/provision/workstation/programs"
 )
 
 func versionCommand(a *app.App) *cobra.Command {

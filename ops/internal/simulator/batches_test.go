@@ -14,8 +14,8 @@ import (
 
 	"weir/ops/internal/simulator/model"
 	"weir/ops/internal/up/plan"
+	"weir/provision/fleet/rollout"
 	"weir/provision/kafka/procedure"
-	"weir/provision/rollout"
 )
 
 // numbered returns the numbers from first to last.

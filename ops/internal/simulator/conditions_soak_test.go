@@ -23,8 +23,8 @@ const moduleRoot = "../../.."
 
 // mutatedFiles matches the gates, the loss checks, the procedures and the fleet.
 var mutatedFiles = []string{
-	"provision/kafka/rolling/*.go", "provision/kafka/cluster/view.go", "provision/kafka/cluster/quorum.go", "provision/kafka/internal/loss/*.go",
-	"provision/kafka/recovery/*.go", "provision/kafka/migration/*.go", "provision/kafka/roles/*.go", "provision/kafka/quorum/*.go",
+	"provision/kafka/procedure/restartgate/*.go", "provision/kafka/cluster/view.go", "provision/kafka/cluster/quorum.go", "provision/kafka/procedure/internal/loss/*.go",
+	"provision/kafka/procedure/recovery/*.go", "provision/kafka/procedure/migration/*.go", "provision/kafka/procedure/internal/roles/*.go", "provision/kafka/procedure/quorum/*.go",
 	"provision/zookeeper/ensemble.go", "provision/zookeeper/steps.go", "provision/zookeeper/leave.go", "provision/fleet/*.go",
 }
 
@@ -55,7 +55,7 @@ var (
 // notRefusals matches the names of the conditions that look like refusals, but say nothing about the cluster.
 var notRefusals = regexp.MustCompile(strings.Join([]string{
 	// Validation of a caller's arguments.
-	`rolling (evaluateStop|CheckRejoined): !ok$`, `rolling OrderBy: `, `zookeeper Order: `, `fleet nextSteps: `,
+	`restartgate (evaluateStop|CheckRejoined): !ok$`, `restartgate OrderBy: `, `zookeeper Order: `, `fleet nextSteps: `,
 	// Syntax errors in the output of Kafka's tools.
 	`recovery decode: m == nil`, `recovery replay: `,
 	// A missing callback, and the suggestion for a misspelled topic.

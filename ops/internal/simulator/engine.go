@@ -31,7 +31,7 @@ import (
 	"weir/provision/inventory"
 	"weir/provision/machine"
 	"weir/provision/release"
-	"weir/provision/runlog"
+	"weir/provision/workstation/runlog"
 )
 
 // This file stands in for the Pulumi engine, which takes longer to start than a whole simulated run. It calls the provider

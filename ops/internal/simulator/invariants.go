@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"weir/ops/internal/simulator/model"
-	"weir/provision/rollout"
-	"weir/provision/runlog"
+	"weir/provision/fleet/rollout"
+	"weir/provision/workstation/runlog"
 )
 
 // The invariants that the simulator checks in addition to the model's.

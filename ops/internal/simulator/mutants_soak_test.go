@@ -20,7 +20,7 @@ import (
 	"sync"
 	"testing"
 
-	"weir/provision/parallel"
+	"weir/provision/remote/parallel"
 )
 
 var (
@@ -31,7 +31,7 @@ var (
 )
 
 // guarantees lists the conditions behind the README's first guarantee, which are part of every sample.
-var guarantees = []string{"provision/kafka/rolling evaluateStop: !r.AllowUnderReplicated", "provision/kafka/cluster CanStopController: others < majority"}
+var guarantees = []string{"provision/kafka/procedure/restartgate evaluateStop: !r.AllowUnderReplicated", "provision/kafka/cluster CanStopController: others < majority"}
 
 // The results for a mutant.
 const (
@@ -118,7 +118,7 @@ func TestMutants_Planner_Soak(t *testing.T) {
 }
 
 const (
-	plannerDir   = "provision/kafka/quorum"
+	plannerDir   = "provision/kafka/procedure/quorum"
 	simulatorDir = "ops/internal/simulator"
 	// replaying precedes each scenario in the output of replayUntilViolation, which a panic may end.
 	replaying = "replaying: "

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
 )
 
@@ -20,7 +20,7 @@ func newDrained(t *testing.T) diskScenario {
 	s := newDiskScenario(t, "four:1")
 	s.mustOps("maintenance enable m4 --yes")
 	s.mustOps("drain m4 --yes")
-	s.wantConfig("4", broker.Cordoned, broker.AllLogDirs)
+	s.wantConfig("4", adminapi.Cordoned, adminapi.AllLogDirs)
 	return s
 }
 
@@ -31,12 +31,12 @@ func TestDrainedBroker_ReceivesNoReplicas(t *testing.T) {
 			s.fatalf("broker 4 has replicas after ops %s", line)
 		}
 	}
-	s.wantConfig("4", broker.Cordoned, broker.AllLogDirs)
+	s.wantConfig("4", adminapi.Cordoned, adminapi.AllLogDirs)
 	s.ops("topic create wide --replication-factor 4 --yes", interruption{})
 	s.wantRefusal("broker 4 is drained and in maintenance")
 	s.mustOps("maintenance disable m4 --yes")
-	s.wantConfig("4", broker.Cordoned, "")
-	s.wantConfig("4", broker.MaintenanceCordon, "")
+	s.wantConfig("4", adminapi.Cordoned, "")
+	s.wantConfig("4", adminapi.MaintenanceCordon, "")
 }
 
 func TestDrainedBroker_RepairUpdatesTheCordonOfAStoppedOne(t *testing.T) {
@@ -44,21 +44,21 @@ func TestDrainedBroker_RepairUpdatesTheCordonOfAStoppedOne(t *testing.T) {
 	s.must("stop:m4 wait")
 	s.mustOps("maintenance disable m4 --yes")
 	s.mustOps("repair --no-verify --yes")
-	s.wantConfig("4", broker.Cordoned, "")
+	s.wantConfig("4", adminapi.Cordoned, "")
 
 	s.must("stop:m4 wait")
 	s.mustOps("maintenance enable m4 --yes")
 	s.mustOps("repair --no-verify --yes")
-	s.wantConfig("4", broker.Cordoned, broker.AllLogDirs)
+	s.wantConfig("4", adminapi.Cordoned, adminapi.AllLogDirs)
 }
 
 func TestDrainedBroker_KeepsAnOperatorsCordon(t *testing.T) {
 	s := newDiskScenario(t, "four:1")
 	s.mustOps("maintenance enable m4 --yes")
-	s.world.SetConfig("4", broker.Cordoned, broker.AllLogDirs)
+	s.world.SetConfig("4", adminapi.Cordoned, adminapi.AllLogDirs)
 	s.mustOps("topic reassign --remove-broker 4 --yes")
 	s.mustOps("maintenance disable m4 --yes")
-	s.wantConfig("4", broker.Cordoned, broker.AllLogDirs)
+	s.wantConfig("4", adminapi.Cordoned, adminapi.AllLogDirs)
 }
 
 func TestMaintenance_DisableWithoutRecord(t *testing.T) {
@@ -95,14 +95,14 @@ func TestStandingThrottle(t *testing.T) {
 	}
 	for _, actions := range []string{"empty:m3 wait ops-repair", "drain"} {
 		s.must(actions)
-		s.wantConfig("", broker.FollowerRate, rate)
+		s.wantConfig("", adminapi.FollowerRate, rate)
 	}
 	if out := s.stdout("topic reassign --remove-throttles --yes"); !strings.Contains(out, "no throttles found") {
 		s.fatalf("the rate counts as a leftover: %s", out)
 	}
-	s.world.SetConfig("", broker.FollowerRate, "")
+	s.world.SetConfig("", adminapi.FollowerRate, "")
 	s.must("ops-repair")
-	s.wantConfig("", broker.FollowerRate, rate)
+	s.wantConfig("", adminapi.FollowerRate, rate)
 	s.file.followerRate, s.trace = "", nil
 	if s.wantUpToRepair(); s.traced("start weir-kafka") {
 		s.fatalf("removing the rate restarted a broker")
@@ -115,6 +115,6 @@ func TestStandingThrottle_DeclaredDuringARebuild(t *testing.T) {
 	s.killAtStart("repair --no-verify --yes")
 	s.file.followerRate = "104857600"
 	s.must("up")
-	s.wantConfig("", broker.FollowerRate, s.file.followerRate)
-	s.wantConfig("", broker.RebuildRate, "")
+	s.wantConfig("", adminapi.FollowerRate, s.file.followerRate)
+	s.wantConfig("", adminapi.RebuildRate, "")
 }

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
 )
 
@@ -71,10 +71,10 @@ func TestRebuild_NextRunEndsIt(t *testing.T) {
 	s := newThrottled(t, "plain:1")
 	s.must("empty:m3 wait")
 	s.killAtStart("repair --no-verify --yes")
-	s.wantConfig("", broker.FollowerRate, declaredRate)
-	s.wantConfig("orders", broker.FollowerReplicas, broker.RebuildMarker+"0,0:3,1:3,2:3")
+	s.wantConfig("", adminapi.FollowerRate, declaredRate)
+	s.wantConfig("orders", adminapi.FollowerReplicas, adminapi.RebuildMarker+"0,0:3,1:3,2:3")
 	s.must("wait")
-	if settings := s.world.RebuildSettings(); !strings.Contains(strings.Join(settings, " "), broker.DemotionPrefix+"3-rebuild") {
+	if settings := s.world.RebuildSettings(); !strings.Contains(strings.Join(settings, " "), adminapi.DemotionPrefix+"3-rebuild") {
 		s.fatalf("broker 3 is not demoted: %v", settings)
 	}
 	if out := s.stdout("topic reassign --remove-throttles --yes"); !strings.Contains(out, "no throttles found") {
@@ -88,13 +88,13 @@ func TestRebuild_SurvivesErasedLists(t *testing.T) {
 	s := newThrottled(t, "plain:1")
 	s.must("empty:m3 wait")
 	s.killAtStart("repair --no-verify --yes")
-	s.world.SetConfig("orders", broker.FollowerReplicas, "")
+	s.world.SetConfig("orders", adminapi.FollowerReplicas, "")
 	if out := s.stdout("topic reassign --remove-throttles --yes"); !strings.Contains(out, "no throttles found") {
 		s.fatalf("the rebuild's rate counts as a leftover: %s", out)
 	}
 	relisted := false
 	s.execute(t, commands["up"], interruption{}, func(_ int, killed func() *session) {
-		relisted = relisted || killed().world.Config("orders", broker.FollowerReplicas) != ""
+		relisted = relisted || killed().world.Config("orders", adminapi.FollowerReplicas) != ""
 	})
 	if !relisted {
 		s.fatalf("the lagging replicas were not throttled again")
@@ -104,12 +104,12 @@ func TestRebuild_SurvivesErasedLists(t *testing.T) {
 
 func TestRebuild_EndsALegacyRecord(t *testing.T) {
 	s := newThrottled(t, "plain:1")
-	s.world.SetConfig("", broker.FollowerRate, declaredRate)
+	s.world.SetConfig("", adminapi.FollowerRate, declaredRate)
 	s.world.SetConfig("", "weir.demoted.3.rebuild.1.d2Vpcg.", "true")
-	s.world.SetConfig("orders", broker.FollowerReplicas, broker.RebuildMarker+"8,0:3,1:3,2:3")
+	s.world.SetConfig("orders", adminapi.FollowerReplicas, adminapi.RebuildMarker+"8,0:3,1:3,2:3")
 	s.must("ops-repair")
 	s.wantConfig("", "weir.demoted.3.rebuild.1.d2Vpcg.", "")
-	s.wantConfig("", broker.FollowerRate, "")
+	s.wantConfig("", adminapi.FollowerRate, "")
 }
 
 func TestRebuild_ChangesOnlyItsOwnRate(t *testing.T) {
@@ -121,11 +121,11 @@ func TestRebuild_ChangesOnlyItsOwnRate(t *testing.T) {
 			s.must("empty:m3 wait")
 			s.killAtStart("repair --no-verify --yes")
 			if s.file.rebuildThrottle = c.declared; c.operator != "" {
-				s.world.SetConfig("", broker.FollowerRate, c.operator)
+				s.world.SetConfig("", adminapi.FollowerRate, c.operator)
 			}
 			var rates []string
 			s.execute(t, commands["up"], interruption{}, func(_ int, killed func() *session) {
-				rates = append(rates, killed().world.Config("", broker.FollowerRate))
+				rates = append(rates, killed().world.Config("", adminapi.FollowerRate))
 			})
 			if want := slices.Compact([]string{c.want, ""}); !slices.Equal(slices.DeleteFunc(slices.Compact(rates), func(r string) bool { return r != "" && (r == c.operator || r == declaredRate) }), want) {
 				s.fatalf("weir set the rates %q, want %q", rates, want)
@@ -138,7 +138,7 @@ func TestRebuild_ChangesOnlyItsOwnRate(t *testing.T) {
 func TestRebuild_PreservesOtherThrottles(t *testing.T) {
 	s := newThrottled(t, "plain:1")
 	s.world.CreateTopic("all", 3)
-	others := [][3]string{{"", broker.FollowerRate, "123"}, {"3", broker.FollowerRate, "456"}, {"orders", broker.FollowerReplicas, "0:1,1:3"}, {"all", broker.FollowerReplicas, "*"}}
+	others := [][3]string{{"", adminapi.FollowerRate, "123"}, {"3", adminapi.FollowerRate, "456"}, {"orders", adminapi.FollowerReplicas, "0:1,1:3"}, {"all", adminapi.FollowerReplicas, "*"}}
 	for _, c := range others {
 		s.world.SetConfig(c[0], c[1], c[2])
 	}
@@ -172,7 +172,7 @@ func TestRebuild_AfterDiskFree(t *testing.T) {
 	s.world.Fill("m3")
 	s.must("wait")
 	s.killAtStart(freeM3)
-	s.wantConfig("", broker.FollowerRate, declaredRate)
+	s.wantConfig("", adminapi.FollowerRate, declaredRate)
 	other := diskScenario{s.fork(), t}
 	other.wantUpToRepair()
 	s.must("wait")

@@ -23,8 +23,8 @@ import (
 	"weir/ops/internal/simulator/model"
 	"weir/ops/internal/up/plan"
 	"weir/provision/inventory"
-	"weir/provision/runlog"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
+	"weir/provision/workstation/runlog"
 )
 
 // session is a cluster and its operator's project at one moment. Copying it and cloning its world forks it.

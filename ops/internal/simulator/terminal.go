@@ -9,7 +9,7 @@ import (
 
 	"weir/ops/internal/app"
 	"weir/ops/internal/exit"
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 )
 
 // terminal is the operator's side of a command's console. The console writes each message in one call.

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"weir/ops/internal/ui/table"
-	"weir/provision/adopt"
 	"weir/provision/kafka"
+	"weir/provision/kafka/adopt"
 )
 
 // showFound prints the discovered cluster, the changes that adoption will make, and the steps to get there.

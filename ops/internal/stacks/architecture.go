@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"weir/infra/stack"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/draft"
-	"weir/provision/parallel"
+	"weir/ops/internal/opsconn"
 	"weir/provision/remote"
-	"weir/provision/timeout"
+	"weir/provision/remote/parallel"
+	"weir/provision/remote/timeout"
 )
 
 //go:embed architecture.sh
@@ -25,7 +25,7 @@ const architectureTimeout = 15 * time.Second
 func detectArchitectures(ctx context.Context, d *draft.Draft, config stack.Config, root string) error {
 	ctx, cancel := timeout.Limit(ctx, architectureTimeout)
 	defer cancel()
-	pool := connection.NewPool(nil)
+	pool := opsconn.NewPool(nil)
 	defer pool.Close()
 	var indexes []int
 	for i := range d.Machines {

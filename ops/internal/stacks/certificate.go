@@ -10,9 +10,9 @@ import (
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/up"
-	"weir/provision/certificate"
-	"weir/provision/hint"
 	"weir/provision/inventory"
+	"weir/provision/kafka/security/certificate"
+	"weir/provision/message/hint"
 )
 
 func (a commands) certificateCommand() *cobra.Command {

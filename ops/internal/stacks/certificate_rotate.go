@@ -8,15 +8,15 @@ import (
 
 	"weir/ops/internal/access/issued"
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/drive/state"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/up"
-	"weir/provision/certificate"
-	"weir/provision/hint"
 	"weir/provision/inventory"
 	"weir/provision/kafka/access"
+	"weir/provision/kafka/security/certificate"
+	"weir/provision/message/hint"
 )
 
 // rotateCA runs the up that takes a CA rotation to a phase. Repeating it resumes an interrupted step.
@@ -59,7 +59,7 @@ func (a commands) rotateCA(ctx context.Context, to certificate.Phase, yes bool) 
 // warnOfOldCertificates names the issued client certificates that stop working with the old CA. A failure does not prevent the
 // step, because the CA's key may have been exposed.
 func (a commands) warnOfOldCertificates(ctx context.Context) {
-	err := a.WithSession(ctx, app.ReadTimeout, func(ctx context.Context, s *connection.Session) error {
+	err := a.WithSession(ctx, app.ReadTimeout, func(ctx context.Context, s *opsconn.Session) error {
 		if !s.Cluster.Kafka.Closed() {
 			return nil
 		}

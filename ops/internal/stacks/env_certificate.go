@@ -14,15 +14,15 @@ import (
 	"weir/infra/stack"
 	"weir/ops/internal/access/issued"
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/stacks/client"
-	"weir/provision/broker/login"
-	"weir/provision/certificate"
-	"weir/provision/hint"
 	"weir/provision/inventory"
-	"weir/provision/parallel"
+	"weir/provision/kafka/client/login"
+	"weir/provision/kafka/security/certificate"
+	"weir/provision/message/hint"
+	"weir/provision/remote/parallel"
 )
 
 const (
@@ -48,7 +48,7 @@ func (a commands) addCertificate(ctx context.Context, c *client.Client, f client
 	if err := c.CreateDir(); err != nil {
 		return nil, err
 	}
-	err = a.WithSession(ctx, issueTimeout, func(ctx context.Context, session *connection.Session) error {
+	err = a.WithSession(ctx, issueTimeout, func(ctx context.Context, session *opsconn.Session) error {
 		rotation := s.Project.State(s.Name).CARotation(session.Cluster, "")
 		if rotation != nil && rotation.Phase == certificate.Trusted && !rotation.Complete {
 			return hint.Wrap(errors.New("cannot issue a certificate: a CA rotation has started, but not every broker trusts the new CA yet"), "run `ops up`")
@@ -108,7 +108,7 @@ func (f clientFlags) request(stdin io.Reader, dir string) (*x509.CertificateRequ
 }
 
 // issue sets the client's certificate, and records it. request may be nil.
-func (a commands) issue(ctx context.Context, s *connection.Session, c *client.Client, ca certificate.Pair, request *x509.CertificateRequest, validFor time.Duration) (leaf *x509.Certificate, err error) {
+func (a commands) issue(ctx context.Context, s *opsconn.Session, c *client.Client, ca certificate.Pair, request *x509.CertificateRequest, validFor time.Duration) (leaf *x509.Certificate, err error) {
 	var pair certificate.Pair
 	now := a.Console.Now()
 	if request == nil {
@@ -138,7 +138,7 @@ func (a commands) issue(ctx context.Context, s *connection.Session, c *client.Cl
 
 // signingCA returns the CA that signs the cluster's new certificates: the one in the stack file, or else the one that weir
 // generated. The key of the latter is read from the brokers' machines, so any operator can issue certificates.
-func signingCA(ctx context.Context, s *connection.Session, root string, config stack.Config) (certificate.Pair, error) {
+func signingCA(ctx context.Context, s *opsconn.Session, root string, config stack.Config) (certificate.Pair, error) {
 	k := s.Cluster.Kafka
 	signer := certificate.Bundle(k.TLS.Authority).Signer()
 	if config.Kafka != nil && config.Kafka.TLS != nil && config.Kafka.TLS.Authority != "" {

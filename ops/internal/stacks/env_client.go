@@ -14,14 +14,14 @@ import (
 
 	"weir/infra/stack"
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/stacks/client"
-	"weir/provision/hint"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
+	"weir/provision/message/hint"
 )
 
 // CredentialsCommand returns the command ops user credentials.
@@ -164,7 +164,7 @@ func (a commands) writeClient(ctx context.Context, f clientFlags) error {
 
 // describeTopic returns nil if the topic exists, and [kafka.ErrNoTopic] if it does not.
 func (a commands) describeTopic(ctx context.Context, topic string) error {
-	return a.WithSession(ctx, app.GuardTimeout, func(ctx context.Context, s *connection.Session) error {
+	return a.WithSession(ctx, app.GuardTimeout, func(ctx context.Context, s *opsconn.Session) error {
 		admin, err := s.Admin(ctx)
 		if err != nil {
 			return err

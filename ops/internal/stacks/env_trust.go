@@ -12,12 +12,12 @@ import (
 	"strings"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/status"
-	"weir/provision/hint"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
+	"weir/provision/message/hint"
 )
 
 // listenerRoots returns the root CAs, in PEM format, that a client needs besides the cluster's CA because its listener has
@@ -31,7 +31,7 @@ func (a commands) listenerRoots(ctx context.Context, k *inventory.Kafka, listene
 	if !slices.Contains(k.OwnKeyStores, name) {
 		return "", nil, nil
 	}
-	err = a.WithSession(ctx, app.GuardTimeout, func(ctx context.Context, s *connection.Session) error {
+	err = a.WithSession(ctx, app.GuardTimeout, func(ctx context.Context, s *opsconn.Session) error {
 		all, errs := status.TLSListeners(ctx, s, true)
 		if all = slices.DeleteFunc(all, func(l status.TLSListener) bool { return l.Name != name }); len(all) == 0 {
 			return hint.Wrap(fmt.Errorf("cannot read the CA of listener %s: %w", name, cmp.Or(errors.Join(errs...), errors.New("no broker is running"))), "run `ops doctor`")

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"weir/ops/internal/inspect/status"
-	"weir/provision/certificate"
+	"weir/provision/kafka/security/certificate"
 )
 
 func TestRootsOf_NamesBrokersWithUnknownRoot(t *testing.T) {

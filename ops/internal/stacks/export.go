@@ -15,13 +15,13 @@ import (
 
 	"weir/infra/stack"
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/draft"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/drive/newfile"
 	"weir/ops/internal/exit"
-	"weir/provision/hint"
-	"weir/provision/phrase"
+	"weir/ops/internal/opsconn"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 )
 
 func (a commands) exportCommand() *cobra.Command {
@@ -58,7 +58,7 @@ func (a commands) export(ctx context.Context, file string, prefixes []string) er
 		return err
 	}
 	if config.Kafka == nil {
-		return exit.Usage(connection.ErrNoKafka)
+		return exit.Usage(opsconn.ErrNoKafka)
 	}
 	name, err := newIncludedName(p, file)
 	if err != nil {
@@ -112,7 +112,7 @@ func newIncludedName(p drive.Project, file string) (string, error) {
 
 // existing reads the cluster's topics and, if it enforces ACLs, its users.
 func (a commands) existing(ctx context.Context, config stack.Config) (found stack.Existing, err error) {
-	err = a.WithSession(ctx, readTimeout, func(ctx context.Context, s *connection.Session) error {
+	err = a.WithSession(ctx, readTimeout, func(ctx context.Context, s *opsconn.Session) error {
 		admin, err := s.Admin(ctx)
 		if err != nil {
 			return err

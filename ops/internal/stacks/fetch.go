@@ -13,9 +13,9 @@ import (
 
 	"weir/infra/stack"
 	"weir/ops/internal/drive"
-	"weir/provision/catalog"
-	"weir/provision/hint"
+	"weir/provision/component/catalog"
 	"weir/provision/host"
+	"weir/provision/message/hint"
 	"weir/provision/release"
 	"weir/provision/remote"
 )

@@ -16,7 +16,7 @@ import (
 	"weir/ops/internal/draft"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 )
 
 // initFlags holds the flags of the init command.

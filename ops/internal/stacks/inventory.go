@@ -8,10 +8,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/indent"
-	"weir/provision/phrase"
-	"weir/provision/timeout"
+	"weir/ops/internal/opsconn"
+	"weir/provision/message/phrase"
+	"weir/provision/remote/timeout"
 )
 
 func (a commands) inventoryCommand() *cobra.Command {
@@ -42,7 +42,7 @@ addresses.`,
 	return c
 }
 
-func (a commands) printInventory(ctx context.Context, s *connection.Session, secrets bool) error {
+func (a commands) printInventory(ctx context.Context, s *opsconn.Session, secrets bool) error {
 	cluster := s.Cluster
 	if cluster.Kafka != nil {
 		ctx, cancel := timeout.Limit(ctx, app.GuardTimeout)

@@ -13,17 +13,17 @@ import (
 
 	"weir/infra/stack"
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/draft"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/inspect/verify"
-	"weir/provision/hint"
+	"weir/ops/internal/opsconn"
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/internaltopic"
+	"weir/provision/kafka/data/internaltopic"
 	"weir/provision/machine"
+	"weir/provision/message/hint"
 	"weir/provision/remote"
 )
 
@@ -230,7 +230,7 @@ func (a commands) queryLiveState(ctx context.Context, p drive.Project, d draft.D
 	if err != nil {
 		return live, err
 	}
-	session, err := connection.Open(ctx, config.Inventory(p.Root), a.Connection())
+	session, err := opsconn.Open(ctx, config.Inventory(p.Root), a.Connection())
 	if err != nil {
 		return live, err
 	}
@@ -244,7 +244,7 @@ func (a commands) queryLiveState(ctx context.Context, p drive.Project, d draft.D
 }
 
 // readLiveState reads the cluster metadata, the topics that are not internal and, if withUsers is true, the users.
-func readLiveState(ctx context.Context, s *connection.Session, admin *cluster.Admin, withUsers bool) (live liveState, err error) {
+func readLiveState(ctx context.Context, s *opsconn.Session, admin *cluster.Admin, withUsers bool) (live liveState, err error) {
 	if live.view, err = admin.View(ctx); err != nil {
 		return live, err
 	}

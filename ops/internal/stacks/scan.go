@@ -10,7 +10,7 @@ import (
 	"weir/ops/internal/draft"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 	"weir/provision/remote"
 )
 

@@ -12,8 +12,8 @@ import (
 	"weir/ops/internal/app"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
-	"weir/provision/backup"
-	"weir/provision/hint"
+	"weir/provision/job/backup"
+	"weir/provision/message/hint"
 )
 
 // privateKey names the only multi-line secret.

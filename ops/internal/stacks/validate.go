@@ -10,8 +10,8 @@ import (
 	"weir/ops/internal/app"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/stacks/validate"
-	"weir/provision/hint"
-	"weir/provision/phrase"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 )
 
 func (a commands) validateCommand() *cobra.Command {

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"weir/ops/internal/exit"
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 	"weir/provision/remote"
 )
 

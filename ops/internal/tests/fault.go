@@ -9,7 +9,7 @@ import (
 
 	"weir/infra/stack"
 	"weir/ops/internal/exit"
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 )
 
 func (a commands) faultCommand() *cobra.Command {

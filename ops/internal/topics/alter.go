@@ -11,13 +11,13 @@ import (
 
 	"weir/infra/stack"
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/config"
 	"weir/ops/internal/topics/topic"
 	"weir/provision/kafka"
-	"weir/provision/kafka/expiry"
-	"weir/provision/kafka/internaltopic"
+	"weir/provision/kafka/data/expiry"
+	"weir/provision/kafka/data/internaltopic"
 )
 
 func (a commands) alterTopicCommand() *cobra.Command {
@@ -45,7 +45,7 @@ To change the replicas, use ops topic reassign.`,
 		if partitions == 0 && len(set)+len(unset) == 0 {
 			return exit.Usage(errors.New("at least one of --partitions, --config or --unset is required"))
 		}
-		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *connection.Session) error {
+		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *opsconn.Session) error {
 			return a.alterTopic(ctx, s, k, args[0], partitions, config.Change{Set: set, Unset: unset})
 		})
 	}
@@ -63,7 +63,7 @@ func alter(t *kafka.Topic, partitions int32, change config.Change) {
 	}
 }
 
-func (a commands) alterTopic(ctx context.Context, s *connection.Session, k *app.Consent, name string, partitions int32, settings config.Change) error {
+func (a commands) alterTopic(ctx context.Context, s *opsconn.Session, k *app.Consent, name string, partitions int32, settings config.Change) error {
 	needs := []string{"DescribeConfigs"}
 	if len(settings.Names()) > 0 {
 		needs = []string{"AlterConfigs"} // implies the former

@@ -9,8 +9,8 @@ import (
 
 	"weir/ops/internal/app"
 	"weir/ops/internal/app/apptest"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/config"
 	"weir/provision/inventory"
 	"weir/provision/remote"
@@ -18,7 +18,7 @@ import (
 
 // oneTopic returns a session with a mock broker that has the topic "t" and responds to DescribeConfigs with
 // settings.
-func oneTopic(t *testing.T, settings sarama.MockResponse) *connection.Session {
+func oneTopic(t *testing.T, settings sarama.MockResponse) *opsconn.Session {
 	t.Helper()
 	server := sarama.NewMockBroker(t, 1)
 	t.Cleanup(server.Close)
@@ -30,11 +30,11 @@ func oneTopic(t *testing.T, settings sarama.MockResponse) *connection.Session {
 		"MetadataRequest":        sarama.NewMockMetadataResponse(t).SetController(1).SetBroker(server.Addr(), 1).SetLeader("t", 0, 1),
 		"DescribeConfigsRequest": settings,
 	})
-	s, err := connection.Open(t.Context(), inventory.Cluster{
+	s, err := opsconn.Open(t.Context(), inventory.Cluster{
 		Name:     "test",
 		Machines: []inventory.Machine{{Name: "node1", Address: "127.0.0.1", Host: remote.Host{Name: "node1", Address: "127.0.0.1"}}},
 		Kafka:    &inventory.Kafka{Version: "3.9.2", Brokers: map[string]int32{"node1": 1}, Port: int(server.Port())},
-	}, connection.Options{})
+	}, opsconn.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

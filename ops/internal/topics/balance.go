@@ -11,8 +11,8 @@ import (
 	"weir/ops/internal/app"
 	"weir/ops/internal/topics/reassign"
 	"weir/ops/internal/ui/table"
-	"weir/provision/phrase"
-	"weir/provision/runlog"
+	"weir/provision/message/phrase"
+	"weir/provision/workstation/runlog"
 )
 
 // BalanceDisksCommand returns the command ops disk balance.

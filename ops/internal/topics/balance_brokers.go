@@ -18,9 +18,9 @@ import (
 	"weir/ops/internal/topics/topic"
 	"weir/ops/internal/topics/traffic"
 	"weir/ops/internal/ui/table"
-	"weir/provision/hint"
-	"weir/provision/phrase"
-	"weir/provision/runlog"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
+	"weir/provision/workstation/runlog"
 )
 
 // balanceRequest holds the arguments of ops balance.

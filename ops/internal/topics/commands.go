@@ -12,13 +12,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/group"
+	"weir/provision/fleet/rollout"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
-	"weir/provision/rollout"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 // commands is the receiver for this package's commands.
@@ -55,13 +55,13 @@ func (a commands) topicReady(ctx context.Context, admin *cluster.Admin, want kaf
 }
 
 // Names lists the topics of the cluster.
-func Names(ctx context.Context, s *connection.Session) ([]string, error) {
+func Names(ctx context.Context, s *opsconn.Session) ([]string, error) {
 	view, err := s.View(ctx)
 	return view.TopicNames(), err
 }
 
 // GroupNames lists the consumer groups of the cluster.
-func GroupNames(ctx context.Context, s *connection.Session) ([]string, error) {
+func GroupNames(ctx context.Context, s *opsconn.Session) ([]string, error) {
 	list, err := group.ListAll(ctx, s)
 	var names []string
 	for _, g := range list.Groups {
@@ -79,9 +79,9 @@ func (a commands) completeGroups(c *cobra.Command, _ []string, _ string) ([]stri
 }
 
 // BrokerIDs lists the IDs of the declared brokers.
-func BrokerIDs(_ context.Context, s *connection.Session) ([]string, error) {
+func BrokerIDs(_ context.Context, s *opsconn.Session) ([]string, error) {
 	if s.Cluster.Kafka == nil {
-		return nil, connection.ErrNoKafka
+		return nil, opsconn.ErrNoKafka
 	}
 	var ids []string
 	for _, id := range slices.Sorted(maps.Values(s.Cluster.Kafka.Brokers)) {

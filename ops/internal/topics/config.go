@@ -13,14 +13,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/config"
 	"weir/ops/internal/ui/table"
-	"weir/provision/broker"
-	"weir/provision/kafka/expiry"
-	"weir/provision/rollout"
-	"weir/provision/timeout"
+	"weir/provision/fleet/rollout"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/data/expiry"
+	"weir/provision/remote/timeout"
 )
 
 func (a commands) configCommand() *cobra.Command {
@@ -86,7 +86,7 @@ loggers that inherit their level.`,
 		if err != nil {
 			return err
 		}
-		return a.WithSession(c.Context(), app.ReadTimeout, func(ctx context.Context, s *connection.Session) error {
+		return a.WithSession(c.Context(), app.ReadTimeout, func(ctx context.Context, s *opsconn.Session) error {
 			found, err := config.Get(ctx, s, target, args[2:]...)
 			if err != nil {
 				return err
@@ -140,7 +140,7 @@ until the node restarts or ops up runs.`,
 		if err != nil {
 			return err
 		}
-		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *connection.Session) error {
+		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *opsconn.Session) error {
 			if target.Topic {
 				return a.alterTopic(ctx, s, k, target.Name, 0, change)
 			}
@@ -166,7 +166,7 @@ func parseChange(args, unset []string) (config.Change, error) {
 	return change, nil
 }
 
-func (a commands) setBroker(ctx context.Context, s *connection.Session, k *app.Consent, target config.Subject, change config.Change) error {
+func (a commands) setBroker(ctx context.Context, s *opsconn.Session, k *app.Consent, target config.Subject, change config.Change) error {
 	view, err := s.View(ctx)
 	if err != nil {
 		return err
@@ -213,7 +213,7 @@ const settingsTimeout = 5 * time.Second
 
 // waitForSettings waits until a broker reports its new configs. A timeout is ignored, because the change has
 // been applied regardless.
-func waitForSettings(ctx context.Context, s *connection.Session, target config.Subject, change config.Change, before []config.Setting) {
+func waitForSettings(ctx context.Context, s *opsconn.Session, target config.Subject, change config.Change, before []config.Setting) {
 	_ = rollout.Wait(ctx, timeout.Scaled(ctx, settingsTimeout), func(ctx context.Context) error {
 		now, err := config.Get(ctx, s, target, change.Names()...)
 		if err == nil && !change.DynamicSetting(before, now) {
@@ -229,7 +229,7 @@ func (a commands) showSetting(target config.Subject, now config.Setting, change 
 		after = "(unset)"
 	}
 	fmt.Fprintf(a.Console.Out, "%s: %s: %s (%s) -> %s\n", target, now.Name, table.Clean(now.Value), now.Source, after)
-	if set && slices.Contains(broker.BrokerThrottles, now.Name) {
+	if set && slices.Contains(adminapi.BrokerThrottles, now.Name) {
 		a.Console.Warn("`ops verify` fails on an undeclared throttle while no replicas move; to keep a replication rate, declare it under kafka.config (docs/topics.md#replication-throttles)")
 	}
 	if set && (now.Source == "file" && now.Value != after || now.File != "" && now.File != after) {

@@ -10,13 +10,13 @@ import (
 	"strings"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/config"
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
 	"weir/provision/kafka/loglevel"
-	"weir/provision/parallel"
+	"weir/provision/remote/parallel"
 )
 
 // loggersKind is the resource type with which ops config selects a node's log levels.
@@ -43,7 +43,7 @@ func (a commands) getLoggers(ctx context.Context, f app.Format, node string, nam
 	if node == allBrokers {
 		return exit.Usage(errors.New("each node has its own loggers; specify the id of a broker or controller"))
 	}
-	return a.WithSession(ctx, app.ReadTimeout, func(ctx context.Context, s *connection.Session) error {
+	return a.WithSession(ctx, app.ReadTimeout, func(ctx context.Context, s *opsconn.Session) error {
 		nodes, err := selectNodes(s.Cluster, node)
 		if err != nil {
 			return err
@@ -83,7 +83,7 @@ func (a commands) setLoggers(ctx context.Context, k *app.Consent, node string, c
 	if err := normalizeLevels(change); err != nil {
 		return exit.Usage(err)
 	}
-	return a.WithSession(ctx, app.ChangeTimeout, func(ctx context.Context, s *connection.Session) error {
+	return a.WithSession(ctx, app.ChangeTimeout, func(ctx context.Context, s *opsconn.Session) error {
 		selected, err := selectNodes(s.Cluster, node)
 		if err != nil {
 			return err
@@ -108,7 +108,7 @@ func (a commands) setLoggers(ctx context.Context, k *app.Consent, node string, c
 }
 
 // runningLevels returns the nodes that respond, their log levels, and the errors of the other nodes.
-func runningLevels(ctx context.Context, s *connection.Session, nodes []loglevel.Node) (responsive []loglevel.Node, running []loglevel.Levels, err error) {
+func runningLevels(ctx context.Context, s *opsconn.Session, nodes []loglevel.Node) (responsive []loglevel.Node, running []loglevel.Levels, err error) {
 	levels, errs := parallel.Try(nodes, func(n loglevel.Node) (loglevel.Levels, error) { return config.RunningLevels(ctx, s, n) })
 	for i, n := range nodes {
 		if errs[i] == nil {
@@ -118,7 +118,7 @@ func runningLevels(ctx context.Context, s *connection.Session, nodes []loglevel.
 	return responsive, running, errors.Join(errs...)
 }
 
-func (a commands) changeLevels(ctx context.Context, s *connection.Session, k *app.Consent, nodes []loglevel.Node, change config.Change) error {
+func (a commands) changeLevels(ctx context.Context, s *opsconn.Session, k *app.Consent, nodes []loglevel.Node, change config.Change) error {
 	target := nodes[0].String()
 	if len(nodes) > 1 {
 		target = fmt.Sprintf("%d nodes", len(nodes))

@@ -16,13 +16,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/date"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/console"
 	machinestep "weir/provision/machine"
-	"weir/provision/phrase"
-	"weir/provision/runlog"
+	"weir/provision/message/phrase"
+	"weir/provision/workstation/runlog"
 )
 
 func (a commands) consoleCommand() *cobra.Command {
@@ -123,7 +123,7 @@ The consumer does not join a group or commit offsets. It skips records from abor
 	return c
 }
 
-func (a commands) consume(ctx context.Context, s *connection.Session, r console.ConsumeOptions, jvm bool, machine string) error {
+func (a commands) consume(ctx context.Context, s *opsconn.Session, r console.ConsumeOptions, jvm bool, machine string) error {
 	out := &flusher{to: bufio.NewWriter(a.Console.Out)}
 	var err error
 	if jvm {
@@ -217,14 +217,14 @@ ops console consumer, kcat -J and rpk is accepted as input.`,
 	return c
 }
 
-func (a commands) produce(ctx context.Context, s *connection.Session, w console.ProduceOptions, jvm bool, machine string) error {
+func (a commands) produce(ctx context.Context, s *opsconn.Session, w console.ProduceOptions, jvm bool, machine string) error {
 	write := console.Produce
 	if jvm {
 		on, err := toolMachine(s, machine)
 		if err != nil {
 			return err
 		}
-		write = func(ctx context.Context, s *connection.Session, w console.ProduceOptions, in io.Reader) (console.Written, error) {
+		write = func(ctx context.Context, s *opsconn.Session, w console.ProduceOptions, in io.Reader) (console.Written, error) {
 			return console.ProduceJVM(ctx, s, on, w, in)
 		}
 	}
@@ -244,9 +244,9 @@ func (a commands) produce(ctx context.Context, s *connection.Session, w console.
 
 // toolMachine returns the machine on which to run Kafka's own tools. It defaults to the first machine with a
 // broker.
-func toolMachine(s *connection.Session, name string) (string, error) {
+func toolMachine(s *opsconn.Session, name string) (string, error) {
 	if s.Cluster.Kafka == nil {
-		return "", connection.ErrNoKafka
+		return "", opsconn.ErrNoKafka
 	}
 	brokers := slices.Sorted(maps.Keys(s.Cluster.Kafka.Brokers))
 	if name == "" {

@@ -12,15 +12,15 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/config"
-	"weir/provision/hint"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/internaltopic"
-	"weir/provision/phrase"
+	"weir/provision/kafka/data/internaltopic"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 )
 
 func (a commands) createTopicCommand() *cobra.Command {
@@ -46,7 +46,7 @@ value is set, so that the topic accepts writes while one broker is down. To over
 	c.Flags().StringToStringVar(&want.Config, "config", nil, "topic settings as `name=value` pairs")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		want.Name = args[0]
-		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *connection.Session) (err error) {
+		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *opsconn.Session) (err error) {
 			known, view := *s.Cluster.Kafka, cluster.View{}
 			brokers := len(known.Brokers)
 			if s.IsClient() {
@@ -79,7 +79,7 @@ value is set, so that the topic accepts writes while one broker is down. To over
 	return c
 }
 
-func (a commands) createTopic(ctx context.Context, s *connection.Session, k *app.Consent, want kafka.Topic) error {
+func (a commands) createTopic(ctx context.Context, s *opsconn.Session, k *app.Consent, want kafka.Topic) error {
 	admin, err := s.Admin(ctx)
 	if err != nil {
 		return err

@@ -9,17 +9,17 @@ import (
 
 	"weir/ops/internal/app"
 	"weir/ops/internal/components"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/topic"
 	"weir/ops/internal/ui/table"
-	"weir/provision/hint"
+	"weir/provision/fleet/rollout"
 	"weir/provision/inventory"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/internaltopic"
-	"weir/provision/phrase"
-	"weir/provision/rollout"
-	"weir/provision/timeout"
+	"weir/provision/kafka/data/internaltopic"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
+	"weir/provision/remote/timeout"
 )
 
 func (a commands) deleteTopicCommand() *cobra.Command {
@@ -39,14 +39,14 @@ func (a commands) deleteTopicCommand() *cobra.Command {
 			return exit.Usage(hint.Wrap(fmt.Errorf("cannot delete internal topic %s", name),
 				"keep it, or add --allow-internal if its Connect cluster or mirror was removed permanently (%s)", internaltopic.Manual))
 		}
-		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *connection.Session) error {
+		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *opsconn.Session) error {
 			return a.deleteTopic(ctx, s, k, args[0])
 		})
 	}
 	return c
 }
 
-func (a commands) deleteTopic(ctx context.Context, s *connection.Session, k *app.Consent, name string) error {
+func (a commands) deleteTopic(ctx context.Context, s *opsconn.Session, k *app.Consent, name string) error {
 	remove := (*cluster.Admin).Delete
 	if err := s.RequireOnTopic(ctx, name, "Delete"); err != nil { // the deletion starts by unsetting the topic's retention
 		if !s.IsKRaft() || !s.HasAllOnCluster(ctx) { // KRaft also accepts Delete on the cluster (ControllerApis.deleteTopics)
@@ -100,7 +100,7 @@ func (a commands) deleteTopic(ctx context.Context, s *connection.Session, k *app
 }
 
 // warnOfDependents names the jobs that use a topic, and shows how much of it the backups have.
-func (a commands) warnOfDependents(ctx context.Context, s *connection.Session, name string) {
+func (a commands) warnOfDependents(ctx context.Context, s *opsconn.Session, name string) {
 	for _, j := range jobsOf(s.Cluster, name) {
 		a.Console.Warn(fmt.Sprintf("job %s on %s uses this topic", j.Name, j.Machine))
 	}

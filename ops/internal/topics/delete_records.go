@@ -9,13 +9,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/date"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/topic"
-	"weir/provision/hint"
-	"weir/provision/kafka/internaltopic"
-	"weir/provision/phrase"
+	"weir/provision/kafka/data/internaltopic"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 )
 
 func (a commands) deleteRecordsCommand() *cobra.Command {
@@ -55,7 +55,7 @@ older records that follow it are kept. --before-time 0s empties the topic.`,
 		case internaltopic.Is(args[0]):
 			return exit.Usage(fmt.Errorf("cannot delete the records of internal topic %s (%s)", args[0], internaltopic.Manual))
 		}
-		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *connection.Session) error {
+		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *opsconn.Session) error {
 			if err := s.RequireOnTopic(ctx, args[0], "Delete"); err != nil {
 				return err
 			}
@@ -69,7 +69,7 @@ older records that follow it are kept. --before-time 0s empties the topic.`,
 	return c
 }
 
-func (a commands) deleteRecords(ctx context.Context, s *connection.Session, k *app.Consent, f app.Format, d topic.Deletion) error {
+func (a commands) deleteRecords(ctx context.Context, s *opsconn.Session, k *app.Consent, f app.Format, d topic.Deletion) error {
 	problems := countUnread(ctx, s, d)
 	if err := a.Show(f, d, d.Write); err != nil {
 		return err

@@ -7,18 +7,18 @@ import (
 	"slices"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
-	"weir/provision/broker"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/demotion"
-	"weir/provision/phrase"
+	"weir/provision/kafka/procedure/demotion"
+	"weir/provision/message/phrase"
 )
 
 // EnforceDemotions demotes the brokers in maintenance in the topics that were created since the last command, and updates the
 // cordons of brokers that were down. It leaves an unreachable cluster to the health checks.
 func EnforceDemotions(ctx context.Context, a *app.App, c inventory.Cluster) error {
-	s, err := connection.Open(ctx, c, a.Connection())
+	s, err := opsconn.Open(ctx, c, a.Connection())
 	if err != nil {
 		return err
 	}
@@ -45,8 +45,8 @@ func EnforceDemotions(ctx context.Context, a *app.App, c inventory.Cluster) erro
 	return demotion.UpdateCordons(ctx, admin, view)
 }
 
-func hasMaintenanceCordon(cordons map[int32]broker.Cordon) bool {
-	return slices.ContainsFunc(slices.Collect(maps.Values(cordons)), func(c broker.Cordon) bool { return c.ForMaintenance })
+func hasMaintenanceCordon(cordons map[int32]adminapi.Cordon) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(cordons)), func(c adminapi.Cordon) bool { return c.ForMaintenance })
 }
 
 // enforceDemotions carries out the demotions that are pending in view, and returns the resulting view.

@@ -12,7 +12,7 @@ import (
 	"weir/ops/internal/app"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/topics/reassign"
-	"weir/provision/runlog"
+	"weir/provision/workstation/runlog"
 )
 
 func (a commands) drainCommand() *cobra.Command {

@@ -12,12 +12,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/topic"
+	"weir/provision/fleet/rollout"
 	"weir/provision/kafka/cluster"
-	"weir/provision/phrase"
-	"weir/provision/rollout"
-	"weir/provision/timeout"
+	"weir/provision/message/phrase"
+	"weir/provision/remote/timeout"
 )
 
 func (a commands) electLeadersCommand() *cobra.Command {
@@ -40,7 +40,7 @@ lost. It then prompts for confirmation and elects that replica.`,
 	k.DeleteDataFlag(c, "same as --yes")
 	c.Flags().BoolVar(&unclean, "unclean", false, "elect out-of-sync replicas for offline partitions; records missing from those replicas are lost")
 	c.RunE = func(c *cobra.Command, args []string) error {
-		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *connection.Session) error {
+		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *opsconn.Session) error {
 			admin, err := s.Admin(ctx)
 			if err != nil {
 				return err
@@ -131,7 +131,7 @@ func notPreferred(stuck map[int32]int) error {
 
 // electUnclean runs an unclean leader election for leaderless partitions, choosing the replica with the most
 // records.
-func (a commands) electUnclean(ctx context.Context, s *connection.Session, admin *cluster.Admin, topics []string, k *app.Consent) error {
+func (a commands) electUnclean(ctx context.Context, s *opsconn.Session, admin *cluster.Admin, topics []string, k *app.Consent) error {
 	view, err := waitForLeaders(ctx, admin, topics)
 	if err != nil {
 		return err

@@ -7,13 +7,13 @@ import (
 	"slices"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/config"
 	"weir/ops/internal/ui/table"
-	"weir/provision/hint"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/expiry"
+	"weir/provision/kafka/data/expiry"
+	"weir/provision/message/hint"
 )
 
 // changeSettings is like Change for settings that can expire records. It shows the prediction before the prompt, and checks
@@ -54,7 +54,7 @@ func (a commands) changeSettings(ctx context.Context, k *app.Consent, what strin
 }
 
 // brokerExpiries predicts the effect of a change of one broker's or the cluster-wide dynamic settings.
-func brokerExpiries(ctx context.Context, s *connection.Session, v cluster.View, target config.Subject, change config.Change) ([]expiry.Expiry, error) {
+func brokerExpiries(ctx context.Context, s *opsconn.Session, v cluster.View, target config.Subject, change config.Change) ([]expiry.Expiry, error) {
 	if !slices.ContainsFunc(change.Names(), func(name string) bool { return slices.Contains(expiry.BrokerSettings(), name) }) {
 		return nil, nil
 	}

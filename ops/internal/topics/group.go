@@ -12,11 +12,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/group"
 	"weir/ops/internal/ui/table"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 )
 
 func (a commands) groupCommand() *cobra.Command {
@@ -26,7 +26,7 @@ func (a commands) groupCommand() *cobra.Command {
 
 func (a commands) listGroupsCommand() *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List consumer groups and their state", Args: cobra.NoArgs}
-	return app.Query(a.App, c, group.WriteList, func(ctx context.Context, s *connection.Session, _ []string) (group.List, []string, error) {
+	return app.Query(a.App, c, group.WriteList, func(ctx context.Context, s *opsconn.Session, _ []string) (group.List, []string, error) {
 		a.noteHiddenGroups()
 		list, err := group.ListAll(ctx, s)
 		return list, list.Problems, err
@@ -52,7 +52,7 @@ causes that Kafka's responses show, each with its next steps. They do not affect
 		if *observe < 0 || *observe > time.Hour {
 			return exit.Usage(fmt.Errorf("invalid value %s for --observe: must be between 0 and 1h", *observe))
 		}
-		return a.WithSession(c.Context(), 2*app.ReadTimeout+*observe, func(ctx context.Context, s *connection.Session) error {
+		return a.WithSession(c.Context(), 2*app.ReadTimeout+*observe, func(ctx context.Context, s *opsconn.Session) error {
 			d, err := group.Explain(ctx, s, args[0], *observe, func() {
 				if a.Console.Live {
 					a.Console.Note(fmt.Sprintf("observing the group's progress for up to %s", *observe))
@@ -74,7 +74,7 @@ func (a commands) lagCommand() *cobra.Command {
 		Args:              app.AtLeast(0),
 		ValidArgsFunction: a.completeGroups,
 	}
-	return app.Query(a.App, c, group.WriteLag, func(ctx context.Context, s *connection.Session, names []string) ([]group.Description, []string, error) {
+	return app.Query(a.App, c, group.WriteLag, func(ctx context.Context, s *opsconn.Session, names []string) ([]group.Description, []string, error) {
 		if len(names) == 0 {
 			a.noteHiddenGroups()
 		}
@@ -109,14 +109,14 @@ A consumer that later reads these topics in the same group starts without commit
 		if err != nil {
 			return exit.Usage(err)
 		}
-		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *connection.Session) error {
+		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *opsconn.Session) error {
 			return a.deleteGroup(ctx, s, k, args[0], selected)
 		})
 	}
 	return c
 }
 
-func (a commands) deleteGroup(ctx context.Context, s *connection.Session, k *app.Consent, name string, selected group.Selection) error {
+func (a commands) deleteGroup(ctx context.Context, s *opsconn.Session, k *app.Consent, name string, selected group.Selection) error {
 	d, err := group.Describe(ctx, s, name)
 	if err != nil {
 		return err

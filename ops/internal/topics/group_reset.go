@@ -12,14 +12,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/date"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/group"
 	"weir/ops/internal/ui/table"
-	"weir/provision/hint"
-	"weir/provision/phrase"
-	"weir/provision/wire"
+	"weir/provision/kafka/client/rawrequest"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 )
 
 // groupReset holds the arguments of ops group reset.
@@ -93,12 +93,12 @@ With only --save, the offsets are saved and nothing is reset, so the group may b
 		if _, err := os.Lstat(r.save); err == nil {
 			return exit.Usage(hint.Wrap(fmt.Errorf("%s already exists", r.save), "choose another file for --save"))
 		}
-		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *connection.Session) error { return a.resetGroup(ctx, s, r) })
+		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *opsconn.Session) error { return a.resetGroup(ctx, s, r) })
 	}
 	return c
 }
 
-func (a commands) readOffsets(path, name string) (map[wire.Partition]int64, error) {
+func (a commands) readOffsets(path, name string) (map[rawrequest.Partition]int64, error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, err
@@ -114,7 +114,7 @@ func (a commands) readOffsets(path, name string) (map[wire.Partition]int64, erro
 	return offsets, nil
 }
 
-func (a commands) resetGroup(ctx context.Context, s *connection.Session, r groupReset) error {
+func (a commands) resetGroup(ctx context.Context, s *opsconn.Session, r groupReset) error {
 	d, err := group.Describe(ctx, s, r.name)
 	switch {
 	case errors.Is(err, group.ErrNoGroup) && r.save == "" && len(r.selection)+len(r.target.Saved) > 0:
@@ -158,7 +158,7 @@ func (a commands) resetGroup(ctx context.Context, s *connection.Session, r group
 }
 
 // applyReset reads the group again, because its consumers may have run while the prompt was open.
-func (a commands) applyReset(ctx context.Context, s *connection.Session, r groupReset, moves []group.Move, what string) error {
+func (a commands) applyReset(ctx context.Context, s *opsconn.Session, r groupReset, moves []group.Move, what string) error {
 	d, err := group.Describe(ctx, s, r.name)
 	if err != nil && !errors.Is(err, group.ErrNoGroup) {
 		return err

@@ -18,11 +18,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/group"
 	"weir/ops/internal/ui/table"
-	"weir/provision/rollout"
-	"weir/provision/timeout"
+	"weir/provision/fleet/rollout"
+	"weir/provision/remote/timeout"
 )
 
 func TestGroups_WithJVM(t *testing.T) {
@@ -45,7 +45,7 @@ func (b realBroker) awaitGroup(t *testing.T, name string, condition func(group.D
 	t.Helper()
 	a, _ := b.app()
 	await(t, func() error {
-		return a.WithSession(t.Context(), time.Minute, func(ctx context.Context, s *connection.Session) (err error) {
+		return a.WithSession(t.Context(), time.Minute, func(ctx context.Context, s *opsconn.Session) (err error) {
 			if d, err = group.Describe(ctx, s, name); err == nil && !condition(d) {
 				err = fmt.Errorf("unexpected group: %s, %+v, %+v", d.State, d.Members, d.Partitions)
 			}
@@ -171,7 +171,7 @@ func (b realBroker) testGroupPermissions(t *testing.T) {
 	cluster, err := app.ReadInventory(b.inventory)
 	noError(t, err)
 	cluster.Kafka.Mode, cluster.Kafka.Port = "", int(netip.MustParseAddrPort(b.Certificates).Port())
-	s, err := connection.Open(ctx, cluster, connection.Options{Direct: &tls.Dialer{Config: &tls.Config{RootCAs: roots, Certificates: []tls.Certificate{key}}}})
+	s, err := opsconn.Open(ctx, cluster, opsconn.Options{Direct: &tls.Dialer{Config: &tls.Config{RootCAs: roots, Certificates: []tls.Certificate{key}}}})
 	noError(t, err)
 	defer s.Close()
 	allow := func(operation kmsg.ACLOperation, resources *kadm.ACLBuilder) {

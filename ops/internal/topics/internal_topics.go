@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"weir/jobs/clientcert"
-	jobs "weir/jobs/cluster"
+	"weir/jobs/kafkaclient"
 	"weir/ops/internal/app"
 	"weir/ops/internal/topics/reassign"
 	"weir/provision/kafka/cluster"
@@ -33,7 +33,7 @@ func ReplicateInternal(ctx context.Context, a *app.App) error {
 		k := run.Session.Cluster.Kafka
 		wish := reassign.Request{Replicas: min(InternalReplicas, len(k.Brokers))}
 		for _, name := range view.TopicNames() {
-			if (view.Topics[name].Internal || name == clientcert.Topic || name == jobs.CheckTopic) && slices.ContainsFunc(view.Of(name), func(p cluster.Partition) bool { return len(p.Replicas) < wish.Replicas }) {
+			if (view.Topics[name].Internal || name == clientcert.Topic || name == kafkaclient.CheckTopic) && slices.ContainsFunc(view.Of(name), func(p cluster.Partition) bool { return len(p.Replicas) < wish.Replicas }) {
 				wish.Topics = append(wish.Topics, name)
 			}
 		}

@@ -8,14 +8,14 @@ import (
 	"weir/ops/internal/app"
 	"weir/ops/internal/topics/reassign"
 	"weir/ops/internal/topics/topic"
-	"weir/provision/hint"
+	"weir/provision/fleet/rollout"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/receipt/probe"
-	"weir/provision/phrase"
-	"weir/provision/rollout"
-	"weir/provision/runlog"
-	"weir/provision/timeout"
+	"weir/provision/kafka/procedure/receipt/probe"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
+	"weir/provision/remote/timeout"
+	"weir/provision/workstation/runlog"
 )
 
 // maxDrainPasses bounds how often a drain is planned. Without a cordon, new partitions can keep landing on the broker.

@@ -18,9 +18,9 @@ import (
 
 	"weir/ops/internal/app"
 	"weir/ops/internal/app/apptest"
-	"weir/provision/hint"
 	"weir/provision/inventory"
 	"weir/provision/kafka/kafkatest"
+	"weir/provision/message/hint"
 	"weir/provision/remote"
 	"weir/testenv/child"
 )

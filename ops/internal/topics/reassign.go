@@ -12,18 +12,18 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/reassign"
 	"weir/ops/internal/topics/topic"
 	"weir/ops/internal/ui/table"
-	"weir/provision/broker"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/procedure"
-	"weir/provision/phrase"
-	"weir/provision/runlog"
+	"weir/provision/message/phrase"
+	"weir/provision/workstation/runlog"
 )
 
 // Default limits for a reassignment. The throttle uses about half of a gigabit link or disk, and the small
@@ -57,7 +57,7 @@ func (f *moveFlags) add(c *cobra.Command, rate int64, throttle, batch string) {
 }
 
 func (f *moveFlags) addDiskLimit(c *cobra.Command) {
-	c.Flags().IntVar(&f.maxDiskUsage, "max-disk-usage", 100*broker.MaxDiskUsage, "fill no disk beyond this `percentage`")
+	c.Flags().IntVar(&f.maxDiskUsage, "max-disk-usage", 100*adminapi.MaxDiskUsage, "fill no disk beyond this `percentage`")
 }
 
 // newRequest returns w with the cluster's version, brokers and disks.
@@ -256,7 +256,7 @@ func asUsageError(err error) error {
 
 // warnFewer warns about topics that, with the new replication factor, will reject writes while one of their
 // brokers is down, and about internal topics with too few replicas.
-func (a commands) warnFewer(ctx context.Context, s *connection.Session, moves []reassign.Move, w reassign.Request) error {
+func (a commands) warnFewer(ctx context.Context, s *opsconn.Session, moves []reassign.Move, w reassign.Request) error {
 	if w.Replicas == 0 {
 		return nil
 	}
@@ -280,7 +280,7 @@ func (a commands) warnFewer(ctx context.Context, s *connection.Session, moves []
 }
 
 // fullView returns a view with the topics' min.insync.replicas and the brokers' cordons.
-func fullView(ctx context.Context, s *connection.Session) (cluster.View, error) {
+func fullView(ctx context.Context, s *opsconn.Session) (cluster.View, error) {
 	admin, err := s.Admin(ctx)
 	if err != nil {
 		return cluster.View{}, err

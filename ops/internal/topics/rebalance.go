@@ -15,7 +15,7 @@ import (
 	"weir/ops/internal/topics/traffic"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
-	"weir/provision/runlog"
+	"weir/provision/workstation/runlog"
 )
 
 // planRebalance plans the moves that balance the brokers, by traffic too if sample is not zero.

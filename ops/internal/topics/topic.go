@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/topic"
 )
 
@@ -27,7 +27,7 @@ func (a commands) listTopicsCommand() *cobra.Command {
 		Args:  cobra.NoArgs,
 	}
 	c.Flags().BoolVar(&internal, "internal", false, "include Kafka's internal topics")
-	return app.Query(a.App, c, topic.WriteList, func(ctx context.Context, s *connection.Session, _ []string) (topic.List, []string, error) {
+	return app.Query(a.App, c, topic.WriteList, func(ctx context.Context, s *opsconn.Session, _ []string) (topic.List, []string, error) {
 		list, err := topic.ListAll(ctx, s, internal)
 		a.noteUnknown(list.Unknown)
 		return list, list.Problems, err
@@ -40,7 +40,7 @@ func (a commands) describeTopicCommand() *cobra.Command {
 		Short: "Show a topic's partitions, leaders, replicas, offsets and settings",
 		Args:  app.ExactlyOne, ValidArgsFunction: a.CompleteFirst(Names),
 	}
-	return app.Query(a.App, c, topic.Write, func(ctx context.Context, s *connection.Session, args []string) (topic.Description, []string, error) {
+	return app.Query(a.App, c, topic.Write, func(ctx context.Context, s *opsconn.Session, args []string) (topic.Description, []string, error) {
 		d, err := topic.Describe(ctx, s, args[0])
 		a.noteUnknown(d.Unknown)
 		return d, d.Problems, err

@@ -12,13 +12,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/topic"
 	"weir/ops/internal/ui/table"
-	"weir/provision/hint"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/transaction"
-	"weir/provision/phrase"
+	"weir/provision/kafka/data/transaction"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 )
 
 func (a commands) transactionCommand() *cobra.Command {
@@ -42,7 +42,7 @@ timestamp of the producer's last record. Transactional ids that you may not desc
 	write := func(w io.Writer, all []transaction.Transaction, style table.Style) error {
 		return a.writeTransactions(w, style, true, all...)
 	}
-	return app.Query(a.App, c, write, func(ctx context.Context, s *connection.Session, _ []string) ([]transaction.Transaction, []string, error) {
+	return app.Query(a.App, c, write, func(ctx context.Context, s *opsconn.Session, _ []string) ([]transaction.Transaction, []string, error) {
 		view, err := s.View(ctx)
 		if err != nil {
 			return nil, nil, err
@@ -57,7 +57,7 @@ timestamp of the producer's last record. Transactional ids that you may not desc
 }
 
 // transactionFinder returns the transaction that a command's argument or flags select.
-type transactionFinder func(context.Context, *connection.Session, []string) (transaction.Cluster, transaction.Transaction, error)
+type transactionFinder func(context.Context, *opsconn.Session, []string) (transaction.Cluster, transaction.Transaction, error)
 
 // selectTransaction lets c select a transaction by its id, or by its first record, because a hanging one may have no id.
 func selectTransaction(c *cobra.Command) transactionFinder {
@@ -72,7 +72,7 @@ func selectTransaction(c *cobra.Command) transactionFinder {
 		}
 		return app.AtMostOne(c, args)
 	}
-	return func(ctx context.Context, s *connection.Session, args []string) (on transaction.Cluster, t transaction.Transaction, err error) {
+	return func(ctx context.Context, s *opsconn.Session, args []string) (on transaction.Cluster, t transaction.Transaction, err error) {
 		on.Access = s.Access()
 		if on.View, err = s.View(ctx); err != nil {
 			return on, t, err
@@ -105,7 +105,7 @@ func (a commands) describeTransactionCommand() *cobra.Command {
 	write := func(w io.Writer, t transaction.Transaction, style table.Style) error {
 		return a.writeTransactions(w, style, true, t)
 	}
-	return app.Query(a.App, c, write, func(ctx context.Context, s *connection.Session, args []string) (transaction.Transaction, []string, error) {
+	return app.Query(a.App, c, write, func(ctx context.Context, s *opsconn.Session, args []string) (transaction.Transaction, []string, error) {
 		_, t, err := find(ctx, s, args)
 		return t, nil, err
 	})
@@ -125,7 +125,7 @@ refuses a transaction in the state Unknown, and one that has changed since it wa
 	}
 	find, k, format := selectTransaction(c), app.ConsentFlags(c), app.OutputFlag(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *connection.Session) error {
+		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *opsconn.Session) error {
 			on, t, err := find(ctx, s, args)
 			if err != nil {
 				return err

@@ -22,11 +22,11 @@ import (
 	"weir/ops/internal/inspect/doctor"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/topics/topic"
-	"weir/provision/broker"
+	"weir/provision/fleet/rollout"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/client/rawrequest"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/transaction"
-	"weir/provision/rollout"
-	"weir/provision/wire"
+	"weir/provision/kafka/data/transaction"
 	"weir/testenv/child"
 )
 
@@ -88,7 +88,7 @@ func (b realBroker) initProducer(t *testing.T, id *string) (r *kmsg.InitProducer
 		if r, err = request.RequestWith(ctx, b.client); err != nil {
 			return err
 		}
-		return broker.ResponseError(r.ErrorCode, nil)
+		return adminapi.ResponseError(r.ErrorCode, nil)
 	})
 	return r
 }
@@ -97,7 +97,7 @@ func (b realBroker) initProducer(t *testing.T, id *string) (r *kmsg.InitProducer
 func (b realBroker) hang(t *testing.T, producer *kmsg.InitProducerIDResponse, topic string, partition int32) (offset int64) {
 	config := sarama.NewConfig()
 	config.Version = sarama.V3_0_0_0
-	conn, err := wire.Connect(config, b.Open)
+	conn, err := rawrequest.Connect(config, b.Open)
 	noError(t, err)
 	defer conn.Close()
 	at := time.Now().Add(-time.Second)
@@ -110,7 +110,7 @@ func (b realBroker) hang(t *testing.T, producer *kmsg.InitProducerIDResponse, to
 			return err
 		}
 		offset = response.GetBlock(topic, partition).Offset
-		return broker.ResponseError(response.GetBlock(topic, partition).Err, nil)
+		return adminapi.ResponseError(response.GetBlock(topic, partition).Err, nil)
 	})
 	return offset
 }
@@ -300,7 +300,7 @@ func (b realBroker) testChangedTransactions(t *testing.T) {
 	producer := b.initProducer(t, new("adopting"))
 	offset := b.hang(t, producer, "changing", 0)
 	_, stderr = b.run(t, fmt.Sprint("transaction abort --topic changing -p 0 --start-offset ", offset), func() {
-		_, err := broker.Call[*kmsg.AddPartitionsToTxnResponse](t.Context(), b.as(t, "").Access, b.Open, &kmsg.AddPartitionsToTxnRequest{Version: 3, TransactionalID: "adopting",
+		_, err := adminapi.Call[*kmsg.AddPartitionsToTxnResponse](t.Context(), b.as(t, "").Access, b.Open, &kmsg.AddPartitionsToTxnRequest{Version: 3, TransactionalID: "adopting",
 			ProducerID: producer.ProducerID, ProducerEpoch: producer.ProducerEpoch, Topics: []kmsg.AddPartitionsToTxnRequestTopic{{Topic: "changing", Partitions: []int32{0}}}})
 		noError(t, err)
 	})
@@ -311,7 +311,7 @@ func (b realBroker) testChangedTransactions(t *testing.T) {
 
 // as returns the cluster as a user with a certificate sees it, or as a super user does if the name is empty.
 func (b realBroker) as(t *testing.T, user string) transaction.Cluster {
-	access, address := broker.Access{Client: "test", Version: sarama.V2_8_0_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: time.Minute}, b.Open
+	access, address := adminapi.Access{Client: "test", Version: sarama.V2_8_0_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: time.Minute}, b.Open
 	if user != "" {
 		issued, err := b.Issuer.IssueUser(user, time.Now())
 		noError(t, err)
@@ -321,7 +321,7 @@ func (b realBroker) as(t *testing.T, user string) transaction.Cluster {
 		roots.AppendCertsFromPEM([]byte(b.CA))
 		access.Dialer, address = &tls.Dialer{Config: &tls.Config{RootCAs: roots, Certificates: []tls.Certificate{pair}}}, b.Certificates
 	}
-	metadata, err := broker.WithConn(t.Context(), access.Config(t.Context()), address, func(b *sarama.Broker) (*sarama.MetadataResponse, error) {
+	metadata, err := adminapi.WithConn(t.Context(), access.Config(t.Context()), address, func(b *sarama.Broker) (*sarama.MetadataResponse, error) {
 		return b.GetMetadata(sarama.NewMetadataRequest(access.Version, nil))
 	})
 	noError(t, err)
@@ -357,7 +357,7 @@ func (b realBroker) testTransactionPermissions(t *testing.T) {
 			team = b.as(t, "team")
 			r := team.Open(ctx, team.View.Of("guarded"))
 			for i, want := range step.states {
-				if found[i], _ = r.Blocking(wire.Partition{Topic: "guarded", ID: int32(i)}); !strings.HasPrefix(found[i].State+" "+found[i].Reason, want) {
+				if found[i], _ = r.Blocking(rawrequest.Partition{Topic: "guarded", ID: int32(i)}); !strings.HasPrefix(found[i].State+" "+found[i].Reason, want) {
 					return fmt.Errorf("partition %d: got %#v, want %s", i, found[i], want)
 				}
 			}
@@ -369,7 +369,7 @@ func (b realBroker) testTransactionPermissions(t *testing.T) {
 	}
 
 	root := b.as(t, "")
-	hanging, _ := root.Open(t.Context(), root.View.Of("guarded")).Blocking(wire.Partition{Topic: "guarded", ID: 1})
+	hanging, _ := root.Open(t.Context(), root.View.Of("guarded")).Blocking(rawrequest.Partition{Topic: "guarded", ID: 1})
 	leaderless, unreachable := b.as(t, ""), b.as(t, "")
 	leaderless.View.Partitions = append(leaderless.View.Partitions, cluster.Partition{Topic: "__transaction_state", ID: 1, Leader: -1})
 	unreachable.View.Brokers[2] = fmt.Sprint("127.0.0.1:", child.Port(t))

@@ -9,16 +9,16 @@ import (
 	"strings"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/config"
 	"weir/ops/internal/topics/group"
 	"weir/ops/internal/topics/topic"
 	"weir/ops/internal/ui/table"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/internaltopic"
-	"weir/provision/phrase"
-	"weir/provision/timeout"
+	"weir/provision/kafka/data/internaltopic"
+	"weir/provision/message/phrase"
+	"weir/provision/remote/timeout"
 )
 
 // warnFewReplicas warns if an internal topic gets fewer replicas than is usual for that number of brokers.
@@ -37,7 +37,7 @@ func (a commands) warnSmallMessages(set map[string]string, key string) {
 }
 
 // warnBrokerDefaults warns about the effects of new broker settings on the topics that inherit them.
-func (a commands) warnBrokerDefaults(ctx context.Context, s *connection.Session, view cluster.View, set map[string]string) {
+func (a commands) warnBrokerDefaults(ctx context.Context, s *opsconn.Session, view cluster.View, set map[string]string) {
 	a.warnSmallMessages(set, config.BrokerSizeKey)
 	minISR, err := strconv.Atoi(strings.TrimSpace(set[kafka.MinISRKey]))
 	if err != nil || len(view.Partitions) == 0 {
@@ -68,7 +68,7 @@ func inheritNeedsAll(topics []kafka.Topic, v kafka.Version, minISR int) (names [
 }
 
 // countUnread fills d.UnreadBy, and returns the reasons why it may be incomplete.
-func countUnread(ctx context.Context, s *connection.Session, d topic.Deletion) (problems []string) {
+func countUnread(ctx context.Context, s *opsconn.Session, d topic.Deletion) (problems []string) {
 	ctx, cancel := timeout.Limit(ctx, app.ReadTimeout)
 	defer cancel()
 	groups, problems, err := group.DescribeLag(ctx, s, nil)

@@ -13,8 +13,8 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/common/apitype"
 
 	"weir/ops/internal/ui"
-	"weir/provision/phrase"
-	"weir/provision/rollout"
+	"weir/provision/fleet/rollout"
+	"weir/provision/message/phrase"
 )
 
 // While a run is waiting, the heartbeat shows the reason for the wait instead of the previous step.

@@ -13,8 +13,8 @@ import (
 
 	"weir/ops/internal/drive"
 	"weir/ops/internal/ui/table"
+	"weir/provision/fleet/rollout"
 	"weir/provision/machine"
-	"weir/provision/rollout"
 )
 
 // Progress prints the engine's events as lines. Each line shows the elapsed time, the machine or resource, and

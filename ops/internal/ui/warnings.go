@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 )
 
 // coalesceDelay is how long a warning is held back so that similar ones can be merged with it. Unreachable

@@ -14,7 +14,7 @@ import (
 	"weir/ops/internal/exit"
 	"weir/provision/inventory"
 	"weir/provision/remote"
-	"weir/provision/runlog"
+	"weir/provision/workstation/runlog"
 )
 
 // runFinalCheck runs the final check of ops up against a machine at the given port, and returns the logged run.

@@ -9,7 +9,7 @@ import (
 	"weir/ops/internal/exit"
 	"weir/ops/internal/ui"
 	"weir/ops/internal/up/plan"
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 )
 
 // confirmChanges shows a summary of the plan, and prompts before changing machines that weir did not create.

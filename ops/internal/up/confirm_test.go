@@ -15,7 +15,7 @@ import (
 	"weir/ops/internal/drive"
 	"weir/ops/internal/up/plan"
 	"weir/provision/fleet"
-	"weir/provision/kafka/expiry"
+	"weir/provision/kafka/data/expiry"
 )
 
 // hangUpPort returns the port of a test server that closes every connection immediately.

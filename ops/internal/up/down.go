@@ -19,7 +19,7 @@ import (
 	"weir/ops/internal/drive/statestore"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/ui"
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 )
 
 func (a commands) downCommand() *cobra.Command {

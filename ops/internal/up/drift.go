@@ -12,16 +12,16 @@ import (
 
 	"weir/ops/internal/access/acl"
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/config"
 	"weir/ops/internal/topics/reassign"
 	"weir/ops/internal/ui/table"
 	"weir/ops/internal/up/drift"
-	"weir/provision/broker"
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
+	"weir/provision/kafka/client/adminapi"
 )
 
 func (a commands) driftCommand() *cobra.Command {
@@ -81,10 +81,10 @@ func (a commands) undeclared(ctx context.Context, s *drive.Stack, resources []dr
 		return nil
 	}
 	records := filepath.Dir(string(s.Project.Runs(s.Name)))
-	err = a.WithSession(ctx, app.ReadTimeout, func(ctx context.Context, s *connection.Session) error {
+	err = a.WithSession(ctx, app.ReadTimeout, func(ctx context.Context, s *opsconn.Session) error {
 		made, err := config.Undeclared(ctx, s, drift.Settings(resources, *cluster.Kafka))
 		for _, one := range made {
-			if one.Name == broker.Cordoned && one.Value == broker.AllLogDirs && reassign.OwnsCordon(ctx, s, records, one.Of.Broker) {
+			if one.Name == adminapi.Cordoned && one.Value == adminapi.AllLogDirs && reassign.OwnsCordon(ctx, s, records, one.Of.Broker) {
 				continue
 			}
 			all = append(all, drift.Difference{Component: kafka.Component, Kind: drift.Setting, Target: one.Name, Found: one.Value + " on " + one.Of.String(), Expected: drift.UndeclaredSetting})
@@ -104,7 +104,7 @@ func (a commands) undeclared(ctx context.Context, s *drive.Stack, resources []dr
 	return all
 }
 
-func limits(ctx context.Context, s *connection.Session, declared map[string]map[string]float64) (all []drift.Difference, err error) {
+func limits(ctx context.Context, s *opsconn.Session, declared map[string]map[string]float64) (all []drift.Difference, err error) {
 	found, err := acl.UndeclaredQuotas(ctx, s, declared)
 	for _, l := range found {
 		for _, name := range slices.Sorted(maps.Keys(l.Quotas)) {
@@ -114,7 +114,7 @@ func limits(ctx context.Context, s *connection.Session, declared map[string]map[
 	return all, err
 }
 
-func granted(ctx context.Context, s *connection.Session) (all []drift.Difference, err error) {
+func granted(ctx context.Context, s *opsconn.Session) (all []drift.Difference, err error) {
 	found, err := acl.List(ctx, s, "")
 	for _, r := range acl.Undeclared(found) {
 		all = append(all, drift.Difference{Component: "users", Kind: drift.ACL, Target: r.User, Found: r.String(), Expected: drift.Undeclared})

@@ -9,7 +9,7 @@ import (
 	"weir/ops/internal/app"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/ui"
-	"weir/provision/runlog"
+	"weir/provision/workstation/runlog"
 )
 
 func TestDrift_NotesUnfinishedUp(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
@@ -18,7 +18,7 @@ func (a commands) finishUpgrade(ctx context.Context, s *app.OpenedStack, cluster
 	if cluster.Kafka == nil || kafka.Mode(cluster.Kafka.Mode) != kafka.KRaft {
 		return nil // ZooKeeper clusters have no feature levels
 	}
-	session, err := connection.Open(ctx, cluster, a.Connection())
+	session, err := opsconn.Open(ctx, cluster, a.Connection())
 	if err != nil {
 		return err
 	}

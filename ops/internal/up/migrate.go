@@ -17,10 +17,10 @@ import (
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/ui/table"
-	"weir/provision/hint"
 	"weir/provision/kafka"
-	"weir/provision/kafka/migration"
-	"weir/provision/runlog"
+	"weir/provision/kafka/procedure/migration"
+	"weir/provision/message/hint"
+	"weir/provision/workstation/runlog"
 )
 
 func (a commands) migrateCommand() *cobra.Command {

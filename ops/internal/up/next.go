@@ -8,10 +8,10 @@ import (
 	"weir/infra/stack"
 	"weir/ops/internal/components"
 	"weir/ops/internal/components/descriptor"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/draft"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/inspect/status"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
@@ -62,7 +62,7 @@ func (a commands) printNext(ctx context.Context, s *drive.Stack, c inventory.Clu
 	}
 	deployed := descriptor.Deployed{
 		Cluster: c, StackOption: option, Failing: status.Failing,
-		Open: func(ctx context.Context) (*connection.Session, error) { return connection.Open(ctx, c, a.Connection()) },
+		Open: func(ctx context.Context) (*opsconn.Session, error) { return opsconn.Open(ctx, c, a.Connection()) },
 	}
 	for _, one := range components.All() {
 		if one.Next != nil && one.Declared(c) {

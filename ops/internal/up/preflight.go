@@ -20,13 +20,13 @@ import (
 
 	"weir/infra/stack"
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/draft"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
 	show "weir/ops/internal/up/preflight"
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 	"weir/provision/preflight"
 	"weir/provision/remote"
 )
@@ -204,7 +204,7 @@ func (a commands) runPreflight(ctx context.Context, config stack.Config, root st
 	if err != nil {
 		return preflight.Report{}, err
 	}
-	pool := a.Machines(connection.NewPool(nil))
+	pool := a.Machines(opsconn.NewPool(nil))
 	defer pool.Close()
 	connect := func(h remote.Host) remote.Runner { return pool.On(h) }
 	return preflight.Run(ctx, connect, config.Name, subjects, preflight.Options{Skip: config.OS.SkipChecks}), ctx.Err()

@@ -12,8 +12,8 @@ import (
 	"weir/ops/internal/drive"
 	"weir/ops/internal/ui"
 	"weir/ops/internal/up/plan"
-	"weir/provision/kafka/expiry"
-	"weir/provision/runlog"
+	"weir/provision/kafka/data/expiry"
+	"weir/provision/workstation/runlog"
 )
 
 func (a commands) previewCommand() *cobra.Command {

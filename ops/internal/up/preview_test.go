@@ -11,7 +11,7 @@ import (
 
 	"weir/ops/internal/app/apptest"
 	"weir/ops/internal/root"
-	"weir/provision/runlog"
+	"weir/provision/workstation/runlog"
 )
 
 func TestPreview_WarnsAboutRunInProgress(t *testing.T) {

@@ -21,11 +21,11 @@ import (
 	"weir/ops/internal/topics/traffic"
 	"weir/ops/internal/ui"
 	"weir/ops/internal/up/plan"
-	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/procedure"
-	"weir/provision/kafka/receipt/probe"
-	"weir/provision/phrase"
+	"weir/provision/kafka/procedure/receipt/probe"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 )
 
 // recordBrokers records the stack's current brokers, and the brokers that need a rebalance: the ones joining

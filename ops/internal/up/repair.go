@@ -18,8 +18,8 @@ import (
 	"weir/ops/internal/exit"
 	"weir/ops/internal/ui/table"
 	"weir/ops/internal/up/plan"
-	"weir/provision/hint"
 	"weir/provision/machine"
+	"weir/provision/message/hint"
 )
 
 type repairFlags struct {

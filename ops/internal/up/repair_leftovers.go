@@ -3,7 +3,7 @@ package up
 import (
 	"context"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 )
 
 // clearLeftovers also covers the brokers that were restarted without weir. It precedes the comparison of the topics' settings,
@@ -12,7 +12,7 @@ func (r *repairRun) clearLeftovers(ctx context.Context) error {
 	if r.flags.certificates || r.clusterErr != nil {
 		return nil
 	}
-	s, err := connection.Open(ctx, r.cluster, r.Connection())
+	s, err := opsconn.Open(ctx, r.cluster, r.Connection())
 	if err == nil {
 		defer s.Close()
 		err = s.ClearLeftovers(ctx, r.Console.Warn)

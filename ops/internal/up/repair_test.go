@@ -6,7 +6,7 @@ import (
 
 	"weir/ops/internal/up/plan"
 	"weir/provision/fleet"
-	"weir/provision/kafka/rebuild"
+	"weir/provision/kafka/procedure/rebuild"
 	"weir/provision/machine"
 )
 

@@ -8,12 +8,12 @@ import (
 	"weir/ops/internal/app"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/ui/table"
-	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/topics"
-	"weir/provision/phrase"
-	"weir/provision/timeout"
+	"weir/provision/kafka/data/topics"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
+	"weir/provision/remote/timeout"
 )
 
 // offerTopicRevert lists the manual changes to topics, and reverts them if the user confirms that. It follows the repair

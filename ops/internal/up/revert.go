@@ -8,8 +8,8 @@ import (
 	"weir/ops/internal/drive"
 	"weir/ops/internal/drive/revert"
 	"weir/ops/internal/ui/table"
-	"weir/provision/hint"
-	"weir/provision/phrase"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 )
 
 // maxListedReverts limits the settings that a message lists.

@@ -13,7 +13,6 @@ import (
 
 	"weir/infra/stack"
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/drive/state"
 	"weir/ops/internal/exit"
@@ -21,13 +20,14 @@ import (
 	"weir/ops/internal/inspect/doctor"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics"
 	"weir/ops/internal/ui"
 	"weir/ops/internal/up/plan"
 	"weir/provision/fleet"
-	"weir/provision/hint"
 	"weir/provision/inventory"
 	"weir/provision/machine"
+	"weir/provision/message/hint"
 	"weir/provision/release"
 )
 
@@ -234,7 +234,7 @@ func (r *run) diskStatus(ctx context.Context) *status.Status {
 	if err != nil {
 		return nil
 	}
-	session, err := connection.Open(ctx, config.Inventory(r.stack.Project.Root), r.Connection())
+	session, err := opsconn.Open(ctx, config.Inventory(r.stack.Project.Root), r.Connection())
 	if err != nil {
 		return nil
 	}

@@ -15,8 +15,8 @@ import (
 	"weir/ops/internal/draft"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
-	"weir/provision/hint"
-	"weir/provision/kafka/expiry"
+	"weir/provision/kafka/data/expiry"
+	"weir/provision/message/hint"
 	"weir/provision/preflight"
 )
 

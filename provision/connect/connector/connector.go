@@ -14,8 +14,8 @@ import (
 	"strings"
 
 	"weir/provision/connect/rest"
+	"weir/provision/machine/properties"
 	"weir/provision/problem"
-	"weir/provision/properties"
 )
 
 // The workers' group and internal topics. The prefix keeps them apart from a manually installed Connect cluster.

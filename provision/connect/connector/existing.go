@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"weir/provision/connect/rest"
-	"weir/provision/properties"
+	"weir/provision/machine/properties"
 )
 
 // reference matches a value that is a [Reference].

@@ -18,7 +18,7 @@ import (
 	"weir/provision/connect/rest"
 	"weir/provision/kafka/access"
 	"weir/provision/machine"
-	"weir/provision/properties"
+	"weir/provision/machine/properties"
 	"weir/provision/remote"
 )
 

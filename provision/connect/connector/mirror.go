@@ -10,11 +10,11 @@ import (
 	"strconv"
 	"strings"
 
-	"weir/provision/address"
-	"weir/provision/certificate"
 	"weir/provision/kafka"
 	"weir/provision/kafka/listener"
+	"weir/provision/kafka/security/certificate"
 	"weir/provision/problem"
+	"weir/provision/remote/address"
 )
 
 // Mirror copies topics and consumer group offsets from another cluster into this one.

@@ -13,10 +13,10 @@ import (
 
 	"weir/provision/connect/mirror"
 	"weir/provision/connect/rest"
-	"weir/provision/hint"
+	"weir/provision/fleet/rollout"
 	"weir/provision/machine"
-	"weir/provision/rollout"
-	"weir/provision/timeout"
+	"weir/provision/message/hint"
+	"weir/provision/remote/timeout"
 )
 
 const (

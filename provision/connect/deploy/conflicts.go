@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"weir/provision/connect/connector"
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 )
 
 // allFiles returns the files of all reachable workers.

@@ -11,9 +11,9 @@ import (
 	"weir/provision/connect/connector"
 	"weir/provision/connect/lag"
 	"weir/provision/connect/mirror"
+	"weir/provision/fleet/rollout"
 	"weir/provision/kafka"
-	"weir/provision/rollout"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 const (

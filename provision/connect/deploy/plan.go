@@ -22,8 +22,8 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
 	"weir/provision/machine"
-	"weir/provision/parallel"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
+	"weir/provision/remote/parallel"
 )
 
 // Deployment is a declared set, and the means to change it.

@@ -11,8 +11,8 @@ import (
 	"weir/provision/connect/connector"
 	"weir/provision/connect/mirror"
 	"weir/provision/connect/rest"
-	"weir/provision/hint"
-	"weir/provision/parallel"
+	"weir/provision/message/hint"
+	"weir/provision/remote/parallel"
 )
 
 // Validate lets a worker validate every connector, and checks the source of every changed mirror. It changes

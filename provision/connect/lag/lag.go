@@ -12,11 +12,11 @@ import (
 	"github.com/IBM/sarama"
 
 	"weir/provision/connect/rest"
-	"weir/provision/wire"
+	"weir/provision/kafka/client/rawrequest"
 )
 
 // Partition identifies a partition.
-type Partition = wire.Partition
+type Partition = rawrequest.Partition
 
 // Range holds a partition's first offset, its last stable offset and its high watermark. End is below High while a
 // transaction is open.
@@ -83,8 +83,8 @@ func Ranges(client sarama.Client, selected func(topic string) bool) (map[Partiti
 	}
 	ranges := map[Partition]Range{}
 	for leader, partitions := range byLeader {
-		logs, failed, err := wire.Logs(leader, sarama.V0_11_0_0, partitions)
-		if err = cmp.Or(err, wire.JoinErrors(failed)); err != nil {
+		logs, failed, err := rawrequest.Logs(leader, sarama.V0_11_0_0, partitions)
+		if err = cmp.Or(err, rawrequest.JoinErrors(failed)); err != nil {
 			return nil, fmt.Errorf("list offsets on %s: %w", leader.Addr(), err)
 		}
 		for p, l := range logs {
@@ -122,13 +122,13 @@ func Read(client sarama.Client, p Partition, start, end int64, each func(*sarama
 }
 
 // scan fetches until end or until visit returns false, and returns the offset at which it stopped.
-func scan(client sarama.Client, p Partition, position, end int64, size int32, visit wire.Visitor) (int64, error) {
+func scan(client sarama.Client, p Partition, position, end int64, size int32, visit rawrequest.Visitor) (int64, error) {
 	for position < end {
 		block, err := fetch(client, p, position, size)
 		if err != nil {
 			return 0, fmt.Errorf("read partition %s-%d: %w", p.Topic, p.ID, err)
 		}
-		next, stopped := wire.Walk(block, position, visit)
+		next, stopped := rawrequest.Walk(block, position, visit)
 		if stopped || next == position {
 			return next, nil
 		}
@@ -143,7 +143,7 @@ func fetch(client sarama.Client, p Partition, offset int64, size int32) (*sarama
 		return nil, err
 	}
 	// Version 10 is the first that may return zstd batches.
-	return wire.Fetch{Version: 10, Topic: p.Topic, ID: p.ID, Offset: offset, MaxBytes: size, Isolation: sarama.ReadCommitted}.From(leader)
+	return rawrequest.Fetch{Version: 10, Topic: p.Topic, ID: p.ID, Offset: offset, MaxBytes: size, Isolation: sarama.ReadCommitted}.From(leader)
 }
 
 // ByTopic returns a reader's lag in each topic of ranges. It starts a partition without a position at the beginning.

@@ -11,11 +11,11 @@ import (
 	"github.com/IBM/sarama"
 	"github.com/cenkalti/backoff/v5"
 
-	"weir/provision/broker"
-	"weir/provision/logcompare"
-	"weir/provision/rollout"
-	"weir/provision/timeout"
-	"weir/provision/wire"
+	"weir/provision/fleet/rollout"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/client/rawrequest"
+	"weir/provision/kafka/data/logcompare"
+	"weir/provision/remote/timeout"
 )
 
 const (
@@ -72,7 +72,7 @@ func (l *Log) Read(ctx context.Context, from, until int64) (records []logcompare
 		}
 	}
 	records = make([]logcompare.Record, 0, count)
-	next, _ = wire.Walk(block, from, func(offset int64, batch *sarama.RecordBatch, r *sarama.Record) bool {
+	next, _ = rawrequest.Walk(block, from, func(offset int64, batch *sarama.RecordBatch, r *sarama.Record) bool {
 		if offset < until {
 			records = append(records, l.summarize(offset, batch, r))
 			decoded += int64(records[len(records)-1].Size) + recordBytes
@@ -118,12 +118,12 @@ func (l *Log) OffsetAt(ctx context.Context, time int64) (offset int64, _ error) 
 		if err != nil {
 			return err
 		}
-		found, failed, err := wire.Offsets(leader, &sarama.OffsetRequest{Version: 2, IsolationLevel: sarama.ReadCommitted}, []Partition{l.p}, time)
+		found, failed, err := rawrequest.Offsets(leader, &sarama.OffsetRequest{Version: 2, IsolationLevel: sarama.ReadCommitted}, []Partition{l.p}, time)
 		if err != nil {
 			return fmt.Errorf("list offsets on %s: %w", leader.Addr(), err)
 		}
 		offset = found[l.p]
-		return wire.JoinErrors(failed)
+		return rawrequest.JoinErrors(failed)
 	})
 	return offset, err
 }
@@ -138,7 +138,7 @@ func (l *Log) Size(ctx context.Context) (size int64, _ error) {
 		if err != nil {
 			return err
 		}
-		disk, err := broker.ReadDisk(leader, l.p)
+		disk, err := adminapi.ReadDisk(leader, l.p)
 		size = disk.Partitions[l.p].Bytes
 		return err
 	})

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"weir/provision/connect/lag"
-	"weir/provision/logcompare"
+	"weir/provision/kafka/data/logcompare"
 )
 
 const (

@@ -13,9 +13,9 @@ import (
 
 	"weir/provision/connect/connector"
 	"weir/provision/connect/lag"
-	"weir/provision/logcompare"
-	"weir/provision/rollout"
-	"weir/provision/timeout"
+	"weir/provision/fleet/rollout"
+	"weir/provision/kafka/data/logcompare"
+	"weir/provision/remote/timeout"
 )
 
 const (

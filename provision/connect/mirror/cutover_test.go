@@ -13,7 +13,7 @@ import (
 	"github.com/IBM/sarama"
 
 	"weir/provision/connect/lag"
-	"weir/provision/logcompare"
+	"weir/provision/kafka/data/logcompare"
 )
 
 // letterLog has one offset for each character. A letter is a record of one byte with that key, an uppercase letter is

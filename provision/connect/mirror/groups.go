@@ -10,9 +10,9 @@ import (
 
 	"weir/provision/connect/connector"
 	"weir/provision/connect/lag"
-	"weir/provision/phrase"
+	"weir/provision/kafka/client/rawrequest"
+	"weir/provision/message/phrase"
 	"weir/provision/remote"
-	"weir/provision/wire"
 )
 
 // position holds a group's committed offsets in one partition of both clusters.
@@ -207,7 +207,7 @@ func committed(client sarama.Client, group string, partitions map[lag.Partition]
 	if err != nil {
 		return nil, fmt.Errorf("find the coordinator of group %s: %w", group, err)
 	}
-	found, err := wire.Committed(coordinator, sarama.V2_1_0_0, group)
+	found, err := rawrequest.Committed(coordinator, sarama.V2_1_0_0, group)
 	if err != nil {
 		return nil, fmt.Errorf("fetch the offsets of group %s: %w", group, err)
 	}

@@ -9,8 +9,8 @@ import (
 
 	"weir/provision/connect/connector"
 	"weir/provision/connect/lag"
-	"weir/provision/hint"
-	"weir/provision/phrase"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 )
 
 // shownTopics limits the topics in a message.

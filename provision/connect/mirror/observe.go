@@ -13,7 +13,7 @@ import (
 
 	"weir/provision/connect/connector"
 	"weir/provision/connect/lag"
-	"weir/provision/logcompare"
+	"weir/provision/kafka/data/logcompare"
 )
 
 // side holds the selected topics in one of a mirror's clusters.

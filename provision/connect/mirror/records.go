@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"weir/provision/connect/lag"
-	"weir/provision/logcompare"
+	"weir/provision/kafka/data/logcompare"
 )
 
 // clockSkew is how far the clocks of the source's brokers, which apply its retention, may be ahead of this host's.

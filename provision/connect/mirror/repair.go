@@ -12,9 +12,9 @@ import (
 	"weir/provision/connect/connector"
 	"weir/provision/connect/lag"
 	"weir/provision/connect/rest"
-	"weir/provision/hint"
-	"weir/provision/logcompare"
-	"weir/provision/phrase"
+	"weir/provision/kafka/data/logcompare"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 )
 
 // Repair holds the state of one mirrored topic before it is copied again, or before its gaps are accepted.

@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 
 	"weir/provision/connect/lag"
-	"weir/provision/hint"
-	"weir/provision/logcompare"
+	"weir/provision/kafka/data/logcompare"
+	"weir/provision/message/hint"
 )
 
 // identity holds the topics and the rules of a comparison. Its result says nothing about any others.

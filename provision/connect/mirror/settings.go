@@ -14,7 +14,7 @@ import (
 
 	"weir/provision/connect/connector"
 	"weir/provision/connect/rest"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 )
 
 // settings holds the effective settings of a topic.

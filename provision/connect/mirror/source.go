@@ -19,9 +19,9 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
-	"weir/provision/broker/login"
 	"weir/provision/connect/connector"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/client/login"
 	"weir/provision/remote"
 )
 
@@ -35,12 +35,12 @@ func OpenSource(ctx context.Context, m connector.Mirror, secrets map[string]stri
 	if err != nil {
 		return nil, err
 	}
-	access := broker.Access{Client: "weir", Version: sarama.V2_8_0_0, Negotiates: true, Dialer: dialer{worker, identity}, Answer: ResponseTimeout}
+	access := adminapi.Access{Client: "weir", Version: sarama.V2_8_0_0, Negotiates: true, Dialer: dialer{worker, identity}, Answer: ResponseTimeout}
 	config := access.Config(ctx)
 	config.Metadata.Retry.Max = 0
 	client, err := sarama.NewClient(m.From.Brokers(), config)
 	if err != nil {
-		return nil, fmt.Errorf("cannot connect to the source %s: %s", m.From.Bootstrap, broker.Humanize(err.Error()))
+		return nil, fmt.Errorf("cannot connect to the source %s: %s", m.From.Bootstrap, adminapi.Humanize(err.Error()))
 	}
 	return client, nil
 }
@@ -48,7 +48,7 @@ func OpenSource(ctx context.Context, m connector.Mirror, secrets map[string]stri
 func identityOf(m connector.Mirror, secrets map[string]string) (id login.Identity, err error) {
 	s := m.From
 	id.Plain = !s.Encrypted()
-	id.Password = broker.Login{User: s.User, Password: secrets[s.Password], Mechanism: s.SASLMechanism()}
+	id.Password = adminapi.Login{User: s.User, Password: secrets[s.Password], Mechanism: s.SASLMechanism()}
 	if algorithm, set := m.Config["source.cluster.ssl.endpoint.identification.algorithm"]; set && algorithm == "" {
 		id.SkipHostnameVerification = true
 	}

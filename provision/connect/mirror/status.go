@@ -12,8 +12,8 @@ import (
 	"weir/provision/connect/connector"
 	"weir/provision/connect/lag"
 	"weir/provision/connect/rest"
-	"weir/provision/phrase"
-	"weir/provision/timeout"
+	"weir/provision/message/phrase"
+	"weir/provision/remote/timeout"
 )
 
 // Status describes the progress of one mirror.

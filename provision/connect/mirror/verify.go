@@ -12,8 +12,8 @@ import (
 
 	"weir/provision/connect/connector"
 	"weir/provision/connect/lag"
-	"weir/provision/rollout"
-	"weir/provision/timeout"
+	"weir/provision/fleet/rollout"
+	"weir/provision/remote/timeout"
 )
 
 // Verification is the result of comparing a mirror's copies with their source.

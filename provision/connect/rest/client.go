@@ -23,10 +23,10 @@ import (
 
 	"github.com/cenkalti/backoff/v5"
 
-	"weir/provision/address"
+	"weir/provision/fleet/rollout"
 	"weir/provision/remote"
-	"weir/provision/rollout"
-	"weir/provision/timeout"
+	"weir/provision/remote/address"
+	"weir/provision/remote/timeout"
 )
 
 // IdentityFile holds a worker's private key, its certificate and the certificate of their CA, in PEM format.

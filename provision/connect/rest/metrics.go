@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"weir/provision/parallel"
+	"weir/provision/remote/parallel"
 )
 
 // ErrNoMetrics means that a worker runs without weir's metrics endpoint.

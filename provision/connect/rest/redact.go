@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/properties"
+	"weir/provision/machine/properties"
 	"weir/provision/remote"
 )
 

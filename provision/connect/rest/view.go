@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/parallel"
-	"weir/provision/timeout"
+	"weir/provision/remote/parallel"
+	"weir/provision/remote/timeout"
 )
 
 // The states of connectors and tasks.

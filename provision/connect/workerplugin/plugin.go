@@ -20,8 +20,8 @@ import (
 	"fmt"
 
 	"weir/provision/kafka"
-	"weir/provision/layout"
 	"weir/provision/machine"
+	"weir/provision/machine/layout"
 	"weir/provision/remote"
 )
 

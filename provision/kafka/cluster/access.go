@@ -10,8 +10,8 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
 	"weir/provision/kafka/access"
+	"weir/provision/kafka/client/adminapi"
 )
 
 // ErrNoAuthorizer is returned when the cluster has no authorizer, so that it has no ACLs and allows every
@@ -68,7 +68,7 @@ func responseError(code sarama.KError, message *string) error {
 	if code == sarama.ErrSecurityDisabled {
 		return ErrNoAuthorizer
 	}
-	return broker.ResponseError(code, message)
+	return adminapi.ResponseError(code, message)
 }
 
 // ChangeRules creates or deletes ACLs of a principal. It is idempotent.
@@ -196,7 +196,7 @@ func (a *Admin) checkRules(ctx context.Context, principal string, check func(bro
 		return err
 	}
 	for _, id := range slices.Sorted(maps.Keys(view.Brokers)) {
-		rules, err := broker.WithConn(ctx, a.access.Config(ctx), view.Brokers[id], func(b *sarama.Broker) ([]access.Rule, error) { return describeACLs(b, principal) })
+		rules, err := adminapi.WithConn(ctx, a.access.Config(ctx), view.Brokers[id], func(b *sarama.Broker) ([]access.Rule, error) { return describeACLs(b, principal) })
 		if err != nil {
 			return fmt.Errorf("broker %d: %w", id, err)
 		}

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 )
 
 func TestAssignNewPartitions_PrefersLeastLoadedBrokers(t *testing.T) {
@@ -26,7 +26,7 @@ func TestAssignNewPartitions_PrefersLeastLoadedBrokers(t *testing.T) {
 		{"replicas span racks", View{
 			Brokers: map[int32]string{0: "a", 1: "b", 2: "c", 3: "d"}, Racks: map[int32]string{0: "x", 1: "x", 2: "y", 3: "y"}, Partitions: of([]int32{0, 2}),
 		}, 3, "[[1 3] [2 0] [3 1]]"},
-		{"a cordoned broker gets none", View{Brokers: three, Cordons: map[int32]broker.Cordon{2: {All: true}}, Partitions: of([]int32{0, 1})}, 2, "[[1 0] [0 1]]"},
+		{"a cordoned broker gets none", View{Brokers: three, Cordons: map[int32]adminapi.Cordon{2: {All: true}}, Partitions: of([]int32{0, 1})}, 2, "[[1 0] [0 1]]"},
 		{"a broker is down", View{Brokers: map[int32]string{0: "a", 1: "b"}, Partitions: of([]int32{0, 1, 2})}, 1, "[]"},
 	} {
 		if got, err := c.view.assignNewPartitions("t", c.more, true); err != nil || fmt.Sprint(got) != c.want {

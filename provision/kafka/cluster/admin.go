@@ -22,8 +22,8 @@ import (
 	"github.com/IBM/sarama"
 	"github.com/cenkalti/backoff/v5"
 
-	"weir/provision/broker"
 	"weir/provision/kafka"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/remote"
 )
 
@@ -36,7 +36,7 @@ const requestTimeout = 20 * time.Second
 type Admin struct {
 	bootstrap []string
 	version   kafka.Version
-	access    broker.Access
+	access    adminapi.Access
 	registry  Registry // nil if the brokers support the admin protocol
 	ensemble  Registry // fallback when no broker responds; may be nil
 	// controllers, if set, lists controller addresses to query instead of the brokers; see ForControllers.
@@ -77,12 +77,12 @@ func NewAdmin(bootstrap []string, version kafka.Version, dialer remote.Dialer, r
 	if dialer == nil {
 		dialer = &net.Dialer{}
 	}
-	a.access = broker.Access{Client: "weir", Version: version.Protocol, Negotiates: version.Negotiates, Dialer: dialer, Answer: requestTimeout}
+	a.access = adminapi.Access{Client: "weir", Version: version.Protocol, Negotiates: version.Negotiates, Dialer: dialer, Answer: requestTimeout}
 	return a, nil
 }
 
 // Access returns the settings for connecting to individual brokers.
-func (a *Admin) Access() broker.Access { return a.access }
+func (a *Admin) Access() adminapi.Access { return a.access }
 
 // Version returns the cluster's Kafka version, restricted to its mode.
 func (a *Admin) Version() kafka.Version { return a.version }
@@ -142,7 +142,7 @@ func (a *Admin) do(ctx context.Context, what string, op func(sarama.Client, sara
 		a.failed, a.reason = time.Now(), err
 	}
 	err = fmt.Errorf("kafka: %s: %w", what, err)
-	if refused, ok := errors.AsType[*broker.RefusedError](err); ok && refused.Permanent() {
+	if refused, ok := errors.AsType[*adminapi.RefusedError](err); ok && refused.Permanent() {
 		return backoff.Permanent(err)
 	}
 	return err
@@ -359,7 +359,7 @@ func (a *Admin) pingLegacy(ctx context.Context, id int32) error {
 	if !ok {
 		return fmt.Errorf("kafka: broker %d: %w", id, sarama.ErrBrokerNotFound)
 	}
-	_, err = broker.WithConn(ctx, a.config(ctx), address, func(b *sarama.Broker) (*sarama.MetadataResponse, error) {
+	_, err = adminapi.WithConn(ctx, a.config(ctx), address, func(b *sarama.Broker) (*sarama.MetadataResponse, error) {
 		return b.GetMetadata(sarama.NewMetadataRequest(a.access.Version, nil))
 	})
 	if err != nil {

@@ -7,10 +7,10 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
+	"weir/provision/fleet/rollout"
 	"weir/provision/kafka"
-	"weir/provision/rollout"
-	"weir/provision/timeout"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/remote/timeout"
 )
 
 // placementTimeout bounds the query of one broker, so that an unresponsive broker does not delay a placement.
@@ -24,7 +24,7 @@ func (a *Admin) ReadCordons(ctx context.Context, v *View) {
 	}
 	ctx, cancel := timeout.Limit(ctx, placementTimeout)
 	defer cancel()
-	v.Cordons, _ = broker.QueryAll(ctx, a.access.Config(ctx), v.Brokers, func(id int32, b *sarama.Broker) (broker.Cordon, error) { return broker.CordonOf(b, id) })
+	v.Cordons, _ = adminapi.QueryAll(ctx, a.access.Config(ctx), v.Brokers, func(id int32, b *sarama.Broker) (adminapi.Cordon, error) { return adminapi.CordonOf(b, id) })
 }
 
 // Cordoned reports whether all log directories of a broker are cordoned. It is false without [Admin.ReadCordons].
@@ -44,7 +44,7 @@ func (a *Admin) AwaitUncordoned(ctx context.Context, ids ...int32) {
 	_ = rollout.Wait(ctx, timeout.Scaled(ctx, uncordonTimeout), func(ctx context.Context) error {
 		const validateOnly = true
 		err := a.do(ctx, "checking a lifted cordon", func(_ sarama.Client, admin sarama.ClusterAdmin) error {
-			return admin.CreateTopic(broker.NoTopic, trial, validateOnly)
+			return admin.CreateTopic(adminapi.NoTopic, trial, validateOnly)
 		})
 		if errors.Is(err, sarama.ErrInvalidReplicaAssignment) {
 			return err

@@ -13,7 +13,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 )
 
 // DemotionKind is the purpose of a demotion. A broker can have one demotion of each kind.
@@ -53,12 +53,12 @@ const (
 
 // Setting returns the name of the dynamic setting. It has only characters that kafka-configs.sh accepts.
 func (d Demotion) Setting() string {
-	return fmt.Sprintf("%s%d-%s-%d-%s%s", broker.DemotionPrefix, d.Broker, d.Kind, d.Since.Unix(), encodeText(d.By+"\n"+d.Reason), broker.RecordSuffix)
+	return fmt.Sprintf("%s%d-%s-%d-%s%s", adminapi.DemotionPrefix, d.Broker, d.Kind, d.Since.Unix(), encodeText(d.By+"\n"+d.Reason), adminapi.RecordSuffix)
 }
 
 // legacySetting returns the name that earlier versions used.
 func (d Demotion) legacySetting() string {
-	return fmt.Sprintf("%s%d.%s.%d.%s.%s", broker.LegacyDemotionPrefix, d.Broker, d.Kind, d.Since.Unix(), encodeText(d.By), encodeText(d.Reason))
+	return fmt.Sprintf("%s%d.%s.%d.%s.%s", adminapi.LegacyDemotionPrefix, d.Broker, d.Kind, d.Since.Unix(), encodeText(d.By), encodeText(d.Reason))
 }
 
 func encodeText(text string) string { return base64.RawURLEncoding.EncodeToString([]byte(text)) }
@@ -70,8 +70,8 @@ func decodeText(encoded string) string {
 
 // parseDemotion reads the name of a record in either format.
 func parseDemotion(name string) (d Demotion, valid bool) {
-	fields := strings.SplitN(strings.TrimSuffix(strings.TrimPrefix(name, broker.DemotionPrefix), broker.RecordSuffix), "-", 4)
-	if legacy := strings.Split(strings.TrimPrefix(name, broker.LegacyDemotionPrefix), "."); strings.HasPrefix(name, broker.LegacyDemotionPrefix) && len(legacy) == 5 {
+	fields := strings.SplitN(strings.TrimSuffix(strings.TrimPrefix(name, adminapi.DemotionPrefix), adminapi.RecordSuffix), "-", 4)
+	if legacy := strings.Split(strings.TrimPrefix(name, adminapi.LegacyDemotionPrefix), "."); strings.HasPrefix(name, adminapi.LegacyDemotionPrefix) && len(legacy) == 5 {
 		fields, d.By, d.Reason = legacy, decodeText(legacy[3]), decodeText(legacy[4])
 	} else if len(fields) == 4 {
 		d.By, d.Reason, _ = strings.Cut(decodeText(fields[3]), "\n")
@@ -98,7 +98,7 @@ func ParseDemotions(settings []string) (all []Demotion) {
 	return all
 }
 
-// DemotionsOf is like [ParseDemotions] for the cluster-wide [broker.ConfigResult.Records], and also reads their values.
+// DemotionsOf is like [ParseDemotions] for the cluster-wide [adminapi.ConfigResult.Records], and also reads their values.
 func DemotionsOf(records map[string]string) []Demotion {
 	all := ParseDemotions(slices.Collect(maps.Keys(records)))
 	for i, d := range all {
@@ -149,7 +149,7 @@ func (v View) SplitDemoted(brokers []int32) (others, demoted []int32) {
 
 // RecordDemotion stores a demotion. It changes no leader, and the brokers learn of it asynchronously.
 func (a *Admin) RecordDemotion(ctx context.Context, d Demotion) error {
-	change := broker.Change{Set: map[string]string{d.Setting(): notDrainedValue}}
+	change := adminapi.Change{Set: map[string]string{d.Setting(): notDrainedValue}}
 	if d.Drained { // replaces an existing record
 		change.Set[d.Setting()], change.Unset = drainedValue, []string{d.legacySetting()}
 	}
@@ -158,11 +158,11 @@ func (a *Admin) RecordDemotion(ctx context.Context, d Demotion) error {
 
 // DeleteDemotion is the inverse of [Admin.RecordDemotion].
 func (a *Admin) DeleteDemotion(ctx context.Context, d Demotion) error {
-	return a.alterDefaults(ctx, fmt.Sprintf("deleting the demotion of broker %d", d.Broker), broker.Change{Unset: []string{d.Setting(), d.legacySetting()}})
+	return a.alterDefaults(ctx, fmt.Sprintf("deleting the demotion of broker %d", d.Broker), adminapi.Change{Unset: []string{d.Setting(), d.legacySetting()}})
 }
 
-func (a *Admin) alterDefaults(ctx context.Context, what string, c broker.Change) error {
+func (a *Admin) alterDefaults(ctx context.Context, what string, c adminapi.Change) error {
 	return a.change(ctx, what, func(client sarama.Client, _ sarama.ClusterAdmin) error {
-		return broker.AlterViaAnyBroker(client, broker.AllBrokers(), c)
+		return adminapi.AlterViaAnyBroker(client, adminapi.AllBrokers(), c)
 	})
 }

@@ -6,14 +6,14 @@ import (
 	"testing"
 	"time"
 
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 )
 
 func TestParseDemotions(t *testing.T) {
 	at := time.Date(2026, 5, 4, 3, 2, 1, 0, time.UTC)
 	want := []Demotion{{Broker: 0, Kind: Rebuild, Since: at}, {3, Maintenance, "ann@laptop.example", at, "disk 2.5\" = défaut, see #1 ~~~???", false}}
 	const stored = "weir.demoted.0.rebuild.1777863721.."
-	names := []string{want[1].Setting(), stored, "weir.demoted.x.rebuild.1..", "weir.demoted.1", "weir.demoted.1.rebuild.1.!.", "1.rebuild.1..", "1-rebuild-1-Cg", broker.DemotionPrefix + "1"}
+	names := []string{want[1].Setting(), stored, "weir.demoted.x.rebuild.1..", "weir.demoted.1", "weir.demoted.1.rebuild.1.!.", "1.rebuild.1..", "1-rebuild-1-Cg", adminapi.DemotionPrefix + "1"}
 	if got := ParseDemotions(names); !slices.Equal(got, want) {
 		t.Errorf("ParseDemotions(%q) = %v, want %v", names, got, want)
 	}

@@ -10,8 +10,8 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker/brokertest"
 	"weir/provision/kafka"
+	"weir/provision/kafka/client/brokertest"
 )
 
 // Creating a topic with thousands of partitions can outlast the request timeout. The retry then fails with

@@ -14,13 +14,13 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
-	"weir/provision/configdef"
+	"weir/provision/fleet/rollout"
 	"weir/provision/kafka"
-	"weir/provision/kafka/leftover"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/configdef"
+	"weir/provision/kafka/internal/leftover"
 	"weir/provision/remote"
-	"weir/provision/rollout"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 const (
@@ -152,18 +152,18 @@ func (a *Admin) inspectLeftovers(ctx context.Context, brokers map[int32]string, 
 }
 
 // describeOnAll returns the settings of each topic on each broker that has it. The error is for the brokers that did not respond.
-func (a *Admin) describeOnAll(ctx context.Context, brokers map[int32]string, topics []string) (map[string]map[int32]broker.ConfigResult, error) {
+func (a *Admin) describeOnAll(ctx context.Context, brokers map[int32]string, topics []string) (map[string]map[int32]adminapi.ConfigResult, error) {
 	if len(topics) == 0 {
 		return nil, nil
 	}
 	ctx, cancel := timeout.Limit(ctx, inspectTimeout)
 	defer cancel()
-	responses, failed := broker.QueryAll(ctx, a.access.Config(ctx), brokers, func(_ int32, b *sarama.Broker) ([]broker.ConfigResult, error) {
-		return broker.TopicSettings(b, topics)
+	responses, failed := adminapi.QueryAll(ctx, a.access.Config(ctx), brokers, func(_ int32, b *sarama.Broker) ([]adminapi.ConfigResult, error) {
+		return adminapi.TopicSettings(b, topics)
 	})
-	described, errs := map[string]map[int32]broker.ConfigResult{}, slices.Collect(maps.Values(failed))
+	described, errs := map[string]map[int32]adminapi.ConfigResult{}, slices.Collect(maps.Values(failed))
 	for _, topic := range topics {
-		described[topic] = map[int32]broker.ConfigResult{}
+		described[topic] = map[int32]adminapi.ConfigResult{}
 	}
 	for id, results := range responses {
 		for _, r := range results {
@@ -179,14 +179,14 @@ func (a *Admin) describeOnAll(ctx context.Context, brokers map[int32]string, top
 
 // builtInDefault returns Kafka's default for the setting, or the leftover value if there is none.
 func (a *Admin) builtInDefault(s leftover.Setting) string {
-	if slices.Contains(broker.TopicThrottles, s.Key) {
+	if slices.Contains(adminapi.TopicThrottles, s.Key) {
 		return ""
 	}
 	return cmp.Or(configdef.Of(a.version.Name).Defaults(configdef.Topic)[s.Key], s.Value)
 }
 
 // inherited returns the value that a broker uses for a topic without the key, or "" if the broker does not report one.
-func inherited(r broker.ConfigResult, key string) string {
+func inherited(r adminapi.ConfigResult, key string) string {
 	for _, e := range r.Settings {
 		if e.Name != key {
 			continue
@@ -226,30 +226,30 @@ func (a *Admin) ClearLeftovers(ctx context.Context, topic string, all []Leftover
 	for _, l := range all {
 		values[l.Key] = l.Inherited
 	}
-	return a.alterTwice(ctx, topic, broker.Change{Set: values}, broker.Change{Unset: slices.Sorted(maps.Keys(values))})
+	return a.alterTwice(ctx, topic, adminapi.Change{Set: values}, adminapi.Change{Unset: slices.Sorted(maps.Keys(values))})
 }
 
 // KeepLeftover makes a leftover the topic's own setting on all nodes. A controller that has the leftover writes no record for the
 // same string, so the value is first set with a trailing space, which Kafka ignores.
 func (a *Admin) KeepLeftover(ctx context.Context, l Leftover) error {
-	return a.alterTwice(ctx, l.Topic, broker.Change{Set: map[string]string{l.Key: l.Value + " "}}, broker.Change{Set: map[string]string{l.Key: l.Value}})
+	return a.alterTwice(ctx, l.Topic, adminapi.Change{Set: map[string]string{l.Key: l.Value + " "}}, adminapi.Change{Set: map[string]string{l.Key: l.Value}})
 }
 
 // alterTwice applies two changes. Unless Kafka refuses the first, it applies the second even if the caller is interrupted.
-func (a *Admin) alterTwice(ctx context.Context, topic string, first, second broker.Change) error {
+func (a *Admin) alterTwice(ctx context.Context, topic string, first, second adminapi.Change) error {
 	if len(first.Set)+len(first.Unset) == 0 || ctx.Err() != nil {
 		return ctx.Err()
 	}
 	ctx = context.WithoutCancel(ctx)
 	err := a.alterTopic(ctx, topic, first)
-	if refused, ok := errors.AsType[*broker.RefusedError](err); ok && refused.Permanent() {
+	if refused, ok := errors.AsType[*adminapi.RefusedError](err); ok && refused.Permanent() {
 		return err
 	}
 	return errors.Join(err, a.completeChange(ctx, topic, second))
 }
 
 // completeChange retries a change until it succeeds or the topic is gone, even if the caller is interrupted.
-func (a *Admin) completeChange(ctx context.Context, topic string, c broker.Change) error {
+func (a *Admin) completeChange(ctx context.Context, topic string, c adminapi.Change) error {
 	return complete(ctx, func(ctx context.Context) error {
 		if err := a.alterTopic(ctx, topic, c); !errors.Is(err, sarama.ErrUnknownTopicOrPartition) {
 			return err
@@ -262,8 +262,8 @@ func complete(ctx context.Context, request func(context.Context) error) error {
 	return rollout.Wait(context.WithoutCancel(ctx), timeout.Scaled(ctx, completeTimeout), request, nil)
 }
 
-func (a *Admin) alterTopic(ctx context.Context, topic string, c broker.Change) error {
+func (a *Admin) alterTopic(ctx context.Context, topic string, c adminapi.Change) error {
 	return a.change(ctx, "updating the configuration of topic "+topic, func(client sarama.Client, _ sarama.ClusterAdmin) error {
-		return broker.AlterViaAnyBroker(client, broker.Topic(topic), c)
+		return adminapi.AlterViaAnyBroker(client, adminapi.Topic(topic), c)
 	})
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/IBM/sarama"
 
 	"weir/provision/kafka"
-	"weir/provision/kafka/leftover"
+	"weir/provision/kafka/internal/leftover"
 )
 
 func describedTopic(entries ...*sarama.ConfigEntry) sarama.MockResponse {

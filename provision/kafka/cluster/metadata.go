@@ -10,7 +10,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 )
 
 // View returns the state of the whole cluster. It queries the controller, which has the freshest metadata, and
@@ -109,7 +109,7 @@ func checkMetadataLoaded(b *sarama.Broker, admin sarama.ClusterAdmin, resp *sara
 	case len(resp.Topics) > 0:
 		return nil
 	}
-	dirs, err := broker.LogDirs(b)
+	dirs, err := adminapi.LogDirs(b)
 	if err != nil {
 		return err
 	}
@@ -211,7 +211,7 @@ func (a *Admin) Elect(ctx context.Context, partitions map[string][]int32) error 
 		return a.registry.Elect(ctx, partitions)
 	}
 	return a.do(ctx, "electing preferred leaders", func(client sarama.Client, _ sarama.ClusterAdmin) error {
-		return broker.Elect(client, sarama.PreferredElection, partitions)
+		return adminapi.Elect(client, sarama.PreferredElection, partitions)
 	})
 }
 

@@ -11,10 +11,10 @@ import (
 	"github.com/IBM/sarama"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"weir/provision/broker"
-	"weir/provision/kafka/leftover"
-	"weir/provision/rollout"
-	"weir/provision/timeout"
+	"weir/provision/fleet/rollout"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/internal/leftover"
+	"weir/provision/remote/timeout"
 )
 
 const (
@@ -85,7 +85,7 @@ func (p placeholders) create(ctx context.Context, topics []string) (refused []er
 	}
 	var errs []error
 	for _, t := range response.Topics {
-		err := broker.ResponseError(t.ErrorCode, t.ErrorMessage)
+		err := adminapi.ResponseError(t.ErrorCode, t.ErrorMessage)
 		switch described := fmt.Errorf("creating a placeholder for deleted topic %s: %w", t.Topic, err); sarama.KError(t.ErrorCode) {
 		case sarama.ErrNoError:
 			p.ids[t.Topic] = t.TopicID
@@ -101,10 +101,10 @@ func (p placeholders) create(ctx context.Context, topics []string) (refused []er
 }
 
 func (p placeholders) remove(ctx context.Context) (refused []error, _ error) {
-	changes := map[broker.Subject]broker.Change{}
+	changes := map[adminapi.Subject]adminapi.Change{}
 	request := &kmsg.DeleteTopicsRequest{Version: 6, TimeoutMillis: int32(requestTimeout.Milliseconds())}
 	for name, id := range p.ids {
-		changes[broker.Topic(name)] = broker.Change{Unset: slices.Sorted(maps.Keys(p.configs[name]))}
+		changes[adminapi.Topic(name)] = adminapi.Change{Unset: slices.Sorted(maps.Keys(p.configs[name]))}
 		request.Topics = append(request.Topics, kmsg.DeleteTopicsRequestTopic{TopicID: id})
 	}
 	p.await(ctx, true) // otherwise, a broker that lacks them later may not have seen them yet
@@ -114,7 +114,7 @@ func (p placeholders) remove(ctx context.Context) (refused []error, _ error) {
 	})
 	if unsetErr != nil || len(refused) > 0 { // these placeholders would reject the writes to a later topic
 		for subject := range changes {
-			_ = p.alterTopic(ctx, subject.Name, broker.Change{Unset: []string{sizeLimitKey}})
+			_ = p.alterTopic(ctx, subject.Name, adminapi.Change{Unset: []string{sizeLimitKey}})
 		}
 	}
 	if err := complete(ctx, func(ctx context.Context) error { return p.delete(ctx, request) }); err != nil {
@@ -124,13 +124,13 @@ func (p placeholders) remove(ctx context.Context) (refused []error, _ error) {
 	return refused, unsetErr
 }
 
-func (p placeholders) unset(ctx context.Context, changes map[broker.Subject]broker.Change) ([]error, error) {
+func (p placeholders) unset(ctx context.Context, changes map[adminapi.Subject]adminapi.Change) ([]error, error) {
 	return query(ctx, p.Admin, "clearing the settings of placeholder topics", func(client sarama.Client, _ sarama.ClusterAdmin) ([]error, error) {
 		b, err := client.Controller()
 		if err != nil {
 			return nil, err
 		}
-		refused, err := broker.AlterAll(b, changes, false)
+		refused, err := adminapi.AlterAll(b, changes, false)
 		if i := slices.IndexFunc(refused, controllerUnresponsive); i >= 0 {
 			err = refused[i]
 		}
@@ -146,7 +146,7 @@ func (p placeholders) delete(ctx context.Context, request *kmsg.DeleteTopicsRequ
 	const unknownTopicID = 100
 	for _, t := range response.Topics {
 		if t.ErrorCode != unknownTopicID {
-			err = errors.Join(err, broker.ResponseError(t.ErrorCode, t.ErrorMessage))
+			err = errors.Join(err, adminapi.ResponseError(t.ErrorCode, t.ErrorMessage))
 		}
 	}
 	return err
@@ -174,6 +174,6 @@ func callController[R kmsg.Response](ctx context.Context, a *Admin, what string,
 		if err != nil {
 			return none, err
 		}
-		return broker.Call[R](ctx, a.access, b.Addr(), request)
+		return adminapi.Call[R](ctx, a.access, b.Addr(), request)
 	})
 }

@@ -9,11 +9,11 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
-	"weir/provision/hint"
 	"weir/provision/kafka"
-	"weir/provision/phrase"
-	"weir/provision/timeout"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
+	"weir/provision/remote/timeout"
 )
 
 // Excluded reports whether a broker must not receive replicas, because it is cordoned, or drained for maintenance. Together with
@@ -33,14 +33,14 @@ func (v View) ExclusionError(id int32) error {
 	if v.Drained(id) {
 		return hint.Wrap(fmt.Errorf("broker %d is drained and in maintenance", id), "once the work is done, end the maintenance that `ops status` shows (docs/machines.md#maintenance)")
 	}
-	return hint.Wrap(fmt.Errorf("broker %d is cordoned", id), "if the cordon is no longer needed, run `ops config set broker %d --unset %s`", id, broker.Cordoned)
+	return hint.Wrap(fmt.Errorf("broker %d is cordoned", id), "if the cordon is no longer needed, run `ops config set broker %d --unset %s`", id, adminapi.Cordoned)
 }
 
 // MarkNearlyFull fills in v.NearlyFull. One log directory is enough, because Kafka chooses among them regardless of free space.
-func (v *View) MarkNearlyFull(disks map[int32]broker.Disk) {
+func (v *View) MarkNearlyFull(disks map[int32]adminapi.Disk) {
 	v.NearlyFull = map[int32]bool{}
 	for id, disk := range disks {
-		v.NearlyFull[id] = slices.ContainsFunc(disk.Dirs, func(dir broker.Dir) bool {
+		v.NearlyFull[id] = slices.ContainsFunc(disk.Dirs, func(dir adminapi.Dir) bool {
 			return dir.TotalBytes > 0 && dir.Room() == 0 && !slices.Contains(v.Cordons[id].Dirs, dir.Path)
 		})
 	}
@@ -51,7 +51,7 @@ func (a *Admin) readPlacement(ctx context.Context, v *View) {
 	a.ReadCordons(ctx, v)
 	ctx, cancel := timeout.Limit(ctx, placementTimeout)
 	defer cancel()
-	disks, _ := broker.QueryAll(ctx, a.access.Config(ctx), v.Brokers, func(_ int32, b *sarama.Broker) (broker.Disk, error) { return broker.ReadDirs(b) })
+	disks, _ := adminapi.QueryAll(ctx, a.access.Config(ctx), v.Brokers, func(_ int32, b *sarama.Broker) (adminapi.Disk, error) { return adminapi.ReadDirs(b) })
 	v.MarkNearlyFull(disks)
 }
 
@@ -110,7 +110,7 @@ func (a *Admin) viewForNewTopics(ctx context.Context, topics []kafka.Topic) (Vie
 		if err != nil {
 			return v, err
 		}
-		resp, err := b.GetMetadata(broker.MetadataWithoutTopics(a.access.Version))
+		resp, err := b.GetMetadata(adminapi.MetadataWithoutTopics(a.access.Version))
 		if err != nil || len(resp.Brokers) < 2 { // there is no choice
 			return v, err
 		}

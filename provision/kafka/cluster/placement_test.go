@@ -5,15 +5,15 @@ import (
 	"strings"
 	"testing"
 
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 )
 
 func TestAssign_FollowsThePlacementRule(t *testing.T) {
 	maintenance, drained := []Demotion{{Broker: 3, Kind: Maintenance}}, []Demotion{{Broker: 3, Kind: Maintenance, Drained: true}}
-	full := map[int32]broker.Disk{1: {Dirs: []broker.Dir{{TotalBytes: 100, UsableBytes: 90}, {TotalBytes: 100, UsableBytes: 10}}}}
+	full := map[int32]adminapi.Disk{1: {Dirs: []adminapi.Dir{{TotalBytes: 100, UsableBytes: 90}, {TotalBytes: 100, UsableBytes: 10}}}}
 	for name, c := range map[string]struct {
 		demotions []Demotion
-		disks     map[int32]broker.Disk
+		disks     map[int32]adminapi.Disk
 		racks     map[int32]string
 		down      int32
 		factor    int

@@ -12,11 +12,11 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
-	"weir/provision/health"
+	"weir/provision/fleet/health"
 	"weir/provision/kafka"
-	"weir/provision/parallel"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/problem"
+	"weir/provision/remote/parallel"
 )
 
 // maxVoterLag is the maximum lag at which a voter still counts toward the majority. Voters fetch from the
@@ -38,11 +38,11 @@ func (a *Admin) fetchQuorum(ctx context.Context, address string, v *View) error 
 }
 
 // CaughtUp reports whether a voter is fetching from the leader and has nearly all of the metadata.
-func CaughtUp(v broker.QuorumReplica) bool { return v.Behind >= 0 && v.Behind <= maxVoterLag }
+func CaughtUp(v adminapi.QuorumReplica) bool { return v.Behind >= 0 && v.Behind <= maxVoterLag }
 
 // Votes reports whether a node is a voter of the metadata quorum.
 func (v View) Votes(id int32) bool {
-	return v.Quorum != nil && slices.ContainsFunc(v.Quorum.Voters, func(r broker.QuorumReplica) bool { return r.ID == id })
+	return v.Quorum != nil && slices.ContainsFunc(v.Quorum.Voters, func(r adminapi.QuorumReplica) bool { return r.ID == id })
 }
 
 // CanStopController checks whether a controller can be stopped, which requires the other caught-up voters to
@@ -75,7 +75,7 @@ func (v View) CheckQuorum(want map[int32]string) health.Findings {
 		return f
 	}
 	want = ExpectedVoters(*v.Quorum, want)
-	votes := map[int32]broker.QuorumReplica{}
+	votes := map[int32]adminapi.QuorumReplica{}
 	for _, voter := range v.Quorum.Voters {
 		votes[voter.ID] = voter
 		if _, declared := want[voter.ID]; !declared {
@@ -99,8 +99,8 @@ func (v View) CheckQuorum(want map[int32]string) health.Findings {
 // HasDedicated reports whether all voters are dedicated controllers.
 func (v View) HasDedicated() bool { return v.Quorum != nil && dedicated(*v.Quorum, v.Brokers) }
 
-func dedicated(q broker.Quorum, brokers map[int32]string) bool {
-	return !slices.ContainsFunc(q.Voters, func(r broker.QuorumReplica) bool {
+func dedicated(q adminapi.Quorum, brokers map[int32]string) bool {
+	return !slices.ContainsFunc(q.Voters, func(r adminapi.QuorumReplica) bool {
 		_, votes := brokers[r.ID]
 		return votes
 	})
@@ -108,7 +108,7 @@ func dedicated(q broker.Quorum, brokers map[int32]string) bool {
 
 // ExpectedVoters returns the expected voters for the given brokers, by node ID: the brokers themselves in
 // combined mode, and otherwise their co-located controllers.
-func ExpectedVoters(q broker.Quorum, brokers map[int32]string) map[int32]string {
+func ExpectedVoters(q adminapi.Quorum, brokers map[int32]string) map[int32]string {
 	if !dedicated(q, brokers) {
 		return brokers
 	}
@@ -120,8 +120,8 @@ func ExpectedVoters(q broker.Quorum, brokers map[int32]string) map[int32]string 
 }
 
 // RemoveVoter removes a controller from the quorum.
-func (a *Admin) RemoveVoter(ctx context.Context, v View, voter broker.QuorumReplica) error {
-	err := a.access.RemoveVoter(ctx, v.AnyBroker(voter.ID), broker.Voter{Cluster: v.ClusterID, ID: voter.ID, Directory: voter.Directory})
+func (a *Admin) RemoveVoter(ctx context.Context, v View, voter adminapi.QuorumReplica) error {
+	err := a.access.RemoveVoter(ctx, v.AnyBroker(voter.ID), adminapi.Voter{Cluster: v.ClusterID, ID: voter.ID, Directory: voter.Directory})
 	if err != nil {
 		return fmt.Errorf("removing voter %d from the quorum: %w", voter.ID, err)
 	}
@@ -131,8 +131,8 @@ func (a *Admin) RemoveVoter(ctx context.Context, v View, voter broker.QuorumRepl
 // AddVoter promotes an observer to a voter. listener, host and port identify its declared controller endpoint.
 // The request also has the leader's other listeners, because the leader requires the one that it uses itself, which differs
 // while authentication is being switched. The voter then reports its actual listeners.
-func (a *Admin) AddVoter(ctx context.Context, v View, observer broker.QuorumReplica, listener, host string, port uint16) error {
-	err := a.access.AddVoter(ctx, v.AnyBroker(observer.ID), broker.Voter{
+func (a *Admin) AddVoter(ctx context.Context, v View, observer adminapi.QuorumReplica, listener, host string, port uint16) error {
+	err := a.access.AddVoter(ctx, v.AnyBroker(observer.ID), adminapi.Voter{
 		Cluster: v.ClusterID, ID: observer.ID, Directory: observer.Directory, Listener: listener, Host: host, Port: port,
 	}, v.Quorum.LeaderPorts)
 	if err != nil {
@@ -154,7 +154,7 @@ func (v View) AnyBroker(id int32) string {
 
 // HasDirectoryIDs reports whether the voters have directory IDs. Voters in a static quorum do not.
 func (v View) HasDirectoryIDs() bool {
-	return slices.ContainsFunc(v.Quorum.Voters, func(r broker.QuorumReplica) bool { return r.Directory != broker.DirectoryID{} })
+	return slices.ContainsFunc(v.Quorum.Voters, func(r adminapi.QuorumReplica) bool { return r.Directory != adminapi.DirectoryID{} })
 }
 
 // ForControllers returns an Admin that talks directly to the dedicated controllers at the given host:port
@@ -191,7 +191,7 @@ func (a *Admin) UpgradableLevels(ctx context.Context) ([]kafka.Level, error) {
 		if err := refresh(client); err != nil {
 			return nil, err
 		}
-		var all []broker.Features
+		var all []adminapi.Features
 		for _, known := range client.Brokers() {
 			f, err := a.access.Features(ctx, known.Addr())
 			if err != nil {
@@ -242,7 +242,7 @@ func (a *Admin) CheckUpgrade(ctx context.Context) error {
 		for _, t := range response.Topics {
 			names = append(names, t.Name)
 		}
-		configs, err := broker.TopicOverrides(b, names...)
+		configs, err := adminapi.TopicOverrides(b, names...)
 		if err == nil {
 			topics = a.version.RefusedSettings(names, configs)
 		}

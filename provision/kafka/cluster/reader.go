@@ -10,8 +10,8 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
 	"weir/provision/kafka"
+	"weir/provision/kafka/client/adminapi"
 )
 
 // Part is a set of the parts of a [View] that need more than a metadata request.
@@ -33,7 +33,7 @@ func (v View) Knows(parts Part) bool { return v.unknown&parts == 0 }
 
 // Reader completes the views of [ViewOf]. An [Admin] reads all parts, and a quick read only those that it needs.
 type Reader struct {
-	Access broker.Access
+	Access adminapi.Access
 	// Version must be restricted to the cluster's mode.
 	Version kafka.Version
 	// Restricted is true for an application's principal. A part that it may not read then stays unknown, and is not an error.
@@ -65,16 +65,16 @@ func (r Reader) Read(ctx context.Context, b *sarama.Broker, v View, parts Part) 
 
 // readSettings reads the demotions and the settings of all topics in one request.
 func (r Reader) readSettings(b *sarama.Broker, v *View, parts Part) error {
-	var queries []broker.ConfigQuery
+	var queries []adminapi.ConfigQuery
 	if parts&Demotions != 0 {
-		queries = append(queries, broker.ConfigQuery{Subject: broker.AllBrokers()})
+		queries = append(queries, adminapi.ConfigQuery{Subject: adminapi.AllBrokers()})
 	}
 	if parts&TopicSettings != 0 {
 		for _, topic := range v.TopicNames() {
-			queries = append(queries, broker.ConfigQuery{Subject: broker.Topic(topic), Names: []string{kafka.MinISRKey, broker.FollowerReplicas}})
+			queries = append(queries, adminapi.ConfigQuery{Subject: adminapi.Topic(topic), Names: []string{kafka.MinISRKey, adminapi.FollowerReplicas}})
 		}
 	}
-	results, err := broker.Settings(b, queries...)
+	results, err := adminapi.Settings(b, queries...)
 	if err == nil && parts&Demotions != 0 {
 		err, results = r.setDemotions(v, results[0]), results[1:]
 	}
@@ -85,10 +85,10 @@ func (r Reader) readSettings(b *sarama.Broker, v *View, parts Part) error {
 }
 
 // setDemotions finds none if the operator's own principal is denied, because that principal cannot have recorded one either.
-func (r Reader) setDemotions(v *View, result broker.ConfigResult) error {
+func (r Reader) setDemotions(v *View, result adminapi.ConfigResult) error {
 	switch denied := errors.Is(result.Err, sarama.ErrClusterAuthorizationFailed); {
 	case result.Err != nil && r.Restricted:
-	case errors.As(result.Err, new(*broker.RefusedError)) && !denied:
+	case errors.As(result.Err, new(*adminapi.RefusedError)) && !denied:
 		return result.Err
 	default:
 		v.Demotions, v.unknown = DemotionsOf(result.Records), v.unknown&^Demotions
@@ -96,7 +96,7 @@ func (r Reader) setDemotions(v *View, result broker.ConfigResult) error {
 	return nil
 }
 
-func (r Reader) setTopicSettings(v *View, results []broker.ConfigResult) error {
+func (r Reader) setTopicSettings(v *View, results []adminapi.ConfigResult) error {
 	v.Topics, v.Partitions = maps.Clone(v.Topics), slices.Clone(v.Partitions)
 	minISR := map[string]int{}
 	for _, a := range results {
@@ -104,7 +104,7 @@ func (r Reader) setTopicSettings(v *View, results []broker.ConfigResult) error {
 			return a.Err
 		}
 		topic := v.Topics[a.Subject.Name]
-		topic.ThrottledFollowers = a.Overrides()[broker.FollowerReplicas]
+		topic.ThrottledFollowers = a.Overrides()[adminapi.FollowerReplicas]
 		v.Topics[a.Subject.Name] = topic
 		for _, c := range a.Settings {
 			if n, err := strconv.Atoi(c.Value); err == nil && c.Name == kafka.MinISRKey {

@@ -8,8 +8,8 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
 	"weir/provision/kafka"
+	"weir/provision/kafka/client/adminapi"
 )
 
 func quickView() View {
@@ -60,7 +60,7 @@ func TestReader_Denials(t *testing.T) {
 			})})
 			b, version, quick := sarama.NewBroker(mock.Addr()), kafka.VersionOrDefault(kafka.Newest), quickView()
 			defer b.Close()
-			access := broker.Access{Client: "test", Version: version.Protocol, Dialer: &net.Dialer{}, Answer: time.Minute}
+			access := adminapi.Access{Client: "test", Version: version.Protocol, Dialer: &net.Dialer{}, Answer: time.Minute}
 			v, err := Reader{access, version, c.restricted}.Read(t.Context(), b, quick, allParts)
 			if !errors.Is(err, c.err) || err == nil && allParts&^v.unknown != c.known {
 				t.Fatalf("got the parts %03b and %v, want %03b and %v", allParts&^v.unknown, err, c.known, c.err)

@@ -10,9 +10,9 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
-	"weir/provision/hint"
-	"weir/provision/kafka/leftover"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/internal/leftover"
+	"weir/provision/message/hint"
 )
 
 // LeftoverManual is the section of the manual that describes leftover settings.
@@ -52,7 +52,7 @@ func (a *Admin) clearCreated(ctx context.Context, topic string, config map[strin
 	if err := a.ClearLeftovers(ctx, topic, unwanted); err != nil {
 		return err
 	}
-	return a.alterTwice(ctx, topic, broker.Change{Unset: slices.Sorted(maps.Keys(unwritten))}, broker.Change{Set: unwritten})
+	return a.alterTwice(ctx, topic, adminapi.Change{Unset: slices.Sorted(maps.Keys(unwritten))}, adminapi.Change{Set: unwritten})
 }
 
 // deleteClean unsets a topic's settings and then calls remove, so that none is left over. If that fails, it restores them.
@@ -63,7 +63,7 @@ func (a *Admin) deleteClean(ctx context.Context, topic string, remove func(conte
 		return remove(ctx)
 	}
 	ctx = context.WithoutCancel(ctx) // an interrupt must not leave the topic without its settings
-	_ = a.alterTopic(ctx, topic, broker.Change{Unset: slices.Sorted(maps.Keys(config))})
+	_ = a.alterTopic(ctx, topic, adminapi.Change{Unset: slices.Sorted(maps.Keys(config))})
 	err := remove(ctx)
 	if err == nil {
 		return nil
@@ -74,7 +74,7 @@ func (a *Admin) deleteClean(ctx context.Context, topic string, remove func(conte
 			delete(config, s.Key)
 		}
 	}
-	if failed := a.completeChange(ctx, topic, broker.Change{Set: config}); failed != nil {
+	if failed := a.completeChange(ctx, topic, adminapi.Change{Set: config}); failed != nil {
 		return hint.Wrap(fmt.Errorf("%w; the topic's settings could not be restored: %w", err, failed),
 			"if the topic still exists, set them again with `ops config set topic %s`: %s", topic, assignments(config))
 	}
@@ -95,8 +95,8 @@ func (a *Admin) removableSettings(ctx context.Context, topic string) map[string]
 		if err != nil {
 			return nil, err
 		}
-		settings, err := broker.SettingsOf(b, broker.Topic(topic))
-		config := broker.ConfigResult{Subject: broker.Topic(topic), Settings: settings}.Overrides()
+		settings, err := adminapi.SettingsOf(b, adminapi.Topic(topic))
+		config := adminapi.ConfigResult{Subject: adminapi.Topic(topic), Settings: settings}.Overrides()
 		maps.DeleteFunc(config, func(key, _ string) bool { return strings.HasPrefix(key, "remote.") })
 		if err != nil || len(config) == 0 {
 			return nil, err

@@ -10,9 +10,9 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
-	"weir/provision/parallel"
-	"weir/provision/wire"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/client/rawrequest"
+	"weir/provision/remote/parallel"
 )
 
 // debuggingReplica is the replica ID that makes a broker return the offsets of its local log even if it is not
@@ -69,7 +69,7 @@ func (a *Admin) ReplicaLogs(ctx context.Context, partitions []Partition) (held m
 
 // brokerLogs queries one broker over a dedicated connection, because the shared connections are busy.
 func (a *Admin) brokerLogs(ctx context.Context, address string, partitions []Partition) (map[string]Copy, error) {
-	return broker.WithConn(ctx, a.config(ctx), address, func(b *sarama.Broker) (map[string]Copy, error) {
+	return adminapi.WithConn(ctx, a.config(ctx), address, func(b *sarama.Broker) (map[string]Copy, error) {
 		first, err := a.offsets(b, partitions, sarama.OffsetOldest)
 		end, failed := a.offsets(b, partitions, sarama.OffsetNewest)
 		all := map[string]Copy{}
@@ -100,15 +100,15 @@ func (a *Admin) ProbeLeaders(ctx context.Context, v View) map[int32]bool {
 func (a *Admin) offsets(b *sarama.Broker, partitions []Partition, when int64) (map[string]int64, error) {
 	request := sarama.NewOffsetRequest(a.access.Version)
 	request.SetReplicaID(debuggingReplica)
-	found, failed, err := wire.Offsets(b, request, keys(partitions), when)
+	found, failed, err := rawrequest.Offsets(b, request, keys(partitions), when)
 	all := map[string]int64{}
 	for p, offset := range found {
 		all[p.String()] = offset
 	}
-	return all, cmp.Or(err, wire.JoinErrors(failed))
+	return all, cmp.Or(err, rawrequest.JoinErrors(failed))
 }
 
-func keys(partitions []Partition) (all []wire.Partition) {
+func keys(partitions []Partition) (all []rawrequest.Partition) {
 	for _, p := range partitions {
 		all = append(all, p.Key())
 	}
@@ -117,7 +117,7 @@ func keys(partitions []Partition) (all []wire.Partition) {
 
 // AskEligible queries the broker at address (host:port) for the eligible leader replicas of every partition
 // below min.insync.replicas. No others have any (KIP-966), so a healthy cluster gets no request. The cluster must be in KRaft mode.
-func (v *View) AskEligible(ctx context.Context, access broker.Access, address string) error {
+func (v *View) AskEligible(ctx context.Context, access adminapi.Access, address string) error {
 	var topics []string
 	for _, p := range v.With(Partition.UnderMinISR) {
 		topics = append(topics, p.Topic)
@@ -136,7 +136,7 @@ func (v *View) AskEligible(ctx context.Context, access broker.Access, address st
 }
 
 // SetEligible records Kafka's eligible leader replicas, without the brokers that are no longer replicas and so have no data.
-func (p *Partition) SetEligible(e broker.Eligible) {
+func (p *Partition) SetEligible(e adminapi.Eligible) {
 	removed := func(id int32) bool { return !slices.Contains(p.Replicas, id) }
 	p.ELR, p.LastKnownELR = slices.DeleteFunc(slices.Clone(e.Leaders), removed), slices.DeleteFunc(slices.Clone(e.LastKnown), removed)
 	p.StaleELR = len(p.ELR) < len(e.Leaders)
@@ -162,7 +162,7 @@ func (a *Admin) ElectUnclean(ctx context.Context, partitions []Partition) error 
 		return err
 	}
 	err := a.do(ctx, "running an unclean leader election", func(client sarama.Client, _ sarama.ClusterAdmin) error {
-		return broker.Elect(client, sarama.UncleanElection, elect)
+		return adminapi.Elect(client, sarama.UncleanElection, elect)
 	})
 	return errors.Join(err, a.reorderReplicas(ctx, restore))
 }
@@ -178,18 +178,18 @@ func (a *Admin) reorderReplicas(ctx context.Context, partitions []Partition) err
 
 // Reorder changes the order of the partitions' replicas, and returns the result for each. No data moves, so the controller
 // applies it immediately, even if a replica is down.
-func (a *Admin) Reorder(ctx context.Context, partitions []Partition) (broker.PartitionErrors, error) {
+func (a *Admin) Reorder(ctx context.Context, partitions []Partition) (adminapi.PartitionErrors, error) {
 	if len(partitions) == 0 {
 		return nil, nil
 	}
-	return query(ctx, a, "reordering replicas", func(_ sarama.Client, admin sarama.ClusterAdmin) (broker.PartitionErrors, error) {
+	return query(ctx, a, "reordering replicas", func(_ sarama.Client, admin sarama.ClusterAdmin) (adminapi.PartitionErrors, error) {
 		controller, err := admin.Controller()
 		if err != nil {
 			return nil, err
 		}
-		var assignments []broker.Assignment
+		var assignments []adminapi.Assignment
 		for _, p := range partitions {
-			assignments = append(assignments, broker.Assignment{Topic: p.Topic, Partition: p.ID, Replicas: p.Replicas})
+			assignments = append(assignments, adminapi.Assignment{Topic: p.Topic, Partition: p.ID, Replicas: p.Replicas})
 		}
 		return a.access.Reassign(ctx, controller.Addr(), assignments)
 	})

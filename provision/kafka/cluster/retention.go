@@ -5,8 +5,8 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
-	"weir/provision/kafka/leftover"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/internal/leftover"
 )
 
 // SettingSources holds a broker's settings by their source, in order of precedence. It omits Kafka's defaults, and the
@@ -16,12 +16,12 @@ type SettingSources struct {
 	PerBroker, ClusterWide, File map[string]string
 }
 
-func settingSources(b *sarama.Broker, of broker.Subject, names []string) (SettingSources, error) {
+func settingSources(b *sarama.Broker, of adminapi.Subject, names []string) (SettingSources, error) {
 	s := SettingSources{map[string]string{}, map[string]string{}, map[string]string{}}
 	bySource := map[sarama.ConfigSource]map[string]string{
 		sarama.SourceDynamicBroker: s.PerBroker, sarama.SourceDynamicDefaultBroker: s.ClusterWide, sarama.SourceStaticBroker: s.File,
 	}
-	entries, err := broker.SettingsOf(b, of, names...)
+	entries, err := adminapi.SettingsOf(b, of, names...)
 	for _, e := range entries {
 		for _, synonym := range e.Synonyms {
 			if settings, ok := bySource[synonym.Source]; ok && !leftover.IsHold(synonym.ConfigName, synonym.ConfigValue) {
@@ -34,12 +34,12 @@ func settingSources(b *sarama.Broker, of broker.Subject, names []string) (Settin
 
 // SettingSources returns the sources of the named settings on a running broker.
 func (a *Admin) SettingSources(ctx context.Context, id int32, names []string) (SettingSources, error) {
-	return query(ctx, a, "describing the configuration of "+broker.OneBroker(id).String(), func(client sarama.Client, _ sarama.ClusterAdmin) (SettingSources, error) {
+	return query(ctx, a, "describing the configuration of "+adminapi.OneBroker(id).String(), func(client sarama.Client, _ sarama.ClusterAdmin) (SettingSources, error) {
 		b, err := find(client, id)
 		if err != nil {
 			return SettingSources{}, err
 		}
-		return settingSources(b, broker.OneBroker(id), names)
+		return settingSources(b, adminapi.OneBroker(id), names)
 	})
 }
 
@@ -48,10 +48,10 @@ func (a *Admin) AllSettingSources(ctx context.Context, v View, names []string) m
 	if a.registry != nil {
 		return map[int32]SettingSources{}
 	}
-	all, _ := broker.QueryAll(ctx, a.access.Config(ctx), v.Brokers, func(id int32, b *sarama.Broker) (SettingSources, error) {
-		sources, err := settingSources(b, broker.OneBroker(id), names)
+	all, _ := adminapi.QueryAll(ctx, a.access.Config(ctx), v.Brokers, func(id int32, b *sarama.Broker) (SettingSources, error) {
+		sources, err := settingSources(b, adminapi.OneBroker(id), names)
 		if a.tolerates(err) && len(v.Partitions) > 0 { // the synonyms of a topic's settings include the broker settings that it inherits
-			return settingSources(b, broker.Topic(v.Partitions[0].Topic), nil)
+			return settingSources(b, adminapi.Topic(v.Partitions[0].Topic), nil)
 		}
 		return sources, err
 	})
@@ -62,7 +62,7 @@ func (a *Admin) AllSettingSources(ctx context.Context, v View, names []string) m
 // when is in Unix milliseconds, or is sarama.OffsetOldest or OffsetNewest. It omits a partition whose leader does not report one.
 func (a *Admin) LeaderOffsets(ctx context.Context, v View, partitions []Partition, when int64) map[string]int64 {
 	return fromLeaders(v, partitions, func(address string, led []Partition) map[string]int64 {
-		found, _ := broker.WithConn(ctx, a.access.Config(ctx), address, func(b *sarama.Broker) (map[string]int64, error) { return a.offsets(b, led, when) })
+		found, _ := adminapi.WithConn(ctx, a.access.Config(ctx), address, func(b *sarama.Broker) (map[string]int64, error) { return a.offsets(b, led, when) })
 		return found
 	})
 }

@@ -12,9 +12,9 @@ import (
 	"github.com/IBM/sarama"
 	"github.com/cenkalti/backoff/v5"
 
-	"weir/provision/broker"
-	"weir/provision/configdef"
 	"weir/provision/kafka"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/configdef"
 )
 
 // RefusedSettingError is returned when a running broker rejects a dynamic setting.
@@ -55,7 +55,7 @@ func (a *Admin) Reconfigure(ctx context.Context, id int32, want map[string]strin
 			return err
 		}
 		err = a.alter(ctx, client, id, changed)
-		refused, ok := errors.AsType[*broker.RefusedError](err)
+		refused, ok := errors.AsType[*adminapi.RefusedError](err)
 		if ok && (refused.Err == sarama.ErrInvalidConfig || refused.Err == sarama.ErrInvalidRequest) {
 			return backoff.Permanent(&RefusedSettingError{Broker: id, Settings: changed, Err: fmt.Errorf("%w: %s", refused.Err, refused.Reason)})
 		}
@@ -75,10 +75,10 @@ func (a *Admin) ReloadFiles(ctx context.Context, id int32, files map[string]stri
 		if err != nil {
 			return err
 		}
-		if err := broker.Alter(b, broker.OneBroker(id), broker.Change{Set: files}, false); err != nil {
+		if err := adminapi.Alter(b, adminapi.OneBroker(id), adminapi.Change{Set: files}, false); err != nil {
 			return err
 		}
-		return broker.Alter(b, broker.OneBroker(id), broker.Change{Unset: slices.Sorted(maps.Keys(files))}, false)
+		return adminapi.Alter(b, adminapi.OneBroker(id), adminapi.Change{Unset: slices.Sorted(maps.Keys(files))}, false)
 	})
 }
 
@@ -94,7 +94,7 @@ func (a *Admin) alter(ctx context.Context, client sarama.Client, id int32, setti
 		}
 	}
 	if len(shared) > 0 {
-		if err := broker.AlterViaAnyBroker(client, broker.AllBrokers(), broker.Change{Set: shared}); err != nil || len(perBroker) == 0 {
+		if err := adminapi.AlterViaAnyBroker(client, adminapi.AllBrokers(), adminapi.Change{Set: shared}); err != nil || len(perBroker) == 0 {
 			return err
 		}
 	}
@@ -102,7 +102,7 @@ func (a *Admin) alter(ctx context.Context, client sarama.Client, id int32, setti
 	if err != nil {
 		return err
 	}
-	return broker.Alter(b, broker.OneBroker(id), broker.Change{Set: perBroker}, false)
+	return adminapi.Alter(b, adminapi.OneBroker(id), adminapi.Change{Set: perBroker}, false)
 }
 
 // clusterWideMinISR reports whether min.insync.replicas must be set for the whole cluster. In Kafka 4.0, that depends
@@ -156,7 +156,7 @@ func (a *Admin) DeleteOverrides(ctx context.Context, id int32, names []string) (
 			return err
 		}
 		if own := slices.DeleteFunc(slices.Clone(found), isReplicationRate); len(own) > 0 {
-			if err := broker.Alter(b, broker.OneBroker(id), broker.Change{Unset: own}, false); err != nil {
+			if err := adminapi.Alter(b, adminapi.OneBroker(id), adminapi.Change{Unset: own}, false); err != nil {
 				return err
 			}
 		}
@@ -164,7 +164,7 @@ func (a *Admin) DeleteOverrides(ctx context.Context, id int32, names []string) (
 		if len(all) == 0 {
 			return nil
 		}
-		return broker.AlterViaAnyBroker(client, broker.AllBrokers(), broker.Change{Unset: all})
+		return adminapi.AlterViaAnyBroker(client, adminapi.AllBrokers(), adminapi.Change{Unset: all})
 	})
 }
 
@@ -253,7 +253,7 @@ func brokerSettings(client sarama.Client, id int32, names []string) (map[string]
 	if err != nil {
 		return nil, err
 	}
-	settings, err := broker.SettingsOf(b, broker.OneBroker(id), names...)
+	settings, err := adminapi.SettingsOf(b, adminapi.OneBroker(id), names...)
 	current := map[string]effectiveSetting{}
 	for _, c := range settings {
 		// A per-broker value normally overrides a cluster-wide one. But weir sets no per-broker value if
@@ -275,7 +275,7 @@ func brokerSettings(client sarama.Client, id int32, names []string) (map[string]
 	return current, err
 }
 
-func isReplicationRate(name string) bool { return slices.Contains(broker.ReplicationRates, name) }
+func isReplicationRate(name string) bool { return slices.Contains(adminapi.ReplicationRates, name) }
 
 // clusterWideRate returns the default of a replication rate. A broker's own rate belongs to a reassignment, and the one in
 // server.properties has no effect, so a restart changes nothing.

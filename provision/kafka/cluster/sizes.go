@@ -7,11 +7,11 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
 	"weir/provision/kafka"
-	"weir/provision/parallel"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/remote"
-	"weir/provision/reply"
+	"weir/provision/remote/parallel"
+	"weir/provision/remote/reply"
 )
 
 // Logs describes the replicas of a broker that has responded.
@@ -24,7 +24,7 @@ type Logs struct {
 
 // LogSizes queries one broker for the sizes of some replicas in bytes. The result is zero if that fails.
 func (a *Admin) LogSizes(ctx context.Context, address string, partitions []Partition) Logs {
-	disk, err := broker.WithConn(ctx, a.access.Config(ctx), address, func(b *sarama.Broker) (broker.Disk, error) { return broker.ReadDisk(b, keys(partitions)...) })
+	disk, err := adminapi.WithConn(ctx, a.access.Config(ctx), address, func(b *sarama.Broker) (adminapi.Disk, error) { return adminapi.ReadDisk(b, keys(partitions)...) })
 	if err != nil {
 		return Logs{}
 	}

@@ -7,8 +7,8 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
 	"weir/provision/kafka"
+	"weir/provision/kafka/client/adminapi"
 )
 
 // TieredTopics returns the sorted names of the topics that use tiered storage.
@@ -33,7 +33,7 @@ func (a *Admin) TieredTopics(ctx context.Context) ([]string, error) {
 }
 
 func tieredAmong(b *sarama.Broker, topics []string) (tiered []string, _ error) {
-	results, err := broker.TopicSettings(b, topics, kafka.TieredTopicKey)
+	results, err := adminapi.TopicSettings(b, topics, kafka.TieredTopicKey)
 	for _, r := range results {
 		if r.Err != nil && !errors.Is(r.Err, sarama.ErrUnknownTopicOrPartition) { // it was deleted in the meantime
 			return nil, r.Err

@@ -12,9 +12,9 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
 	"weir/provision/kafka"
-	"weir/provision/timeout"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/remote/timeout"
 )
 
 // Describe returns the current state of a topic, or ErrNoTopic if it does not exist.
@@ -68,7 +68,7 @@ func (a *Admin) describe(ctx context.Context, what string, exact bool, names ...
 		for i, t := range resp.Topics {
 			found[i] = t.Name
 		}
-		overrides, err := broker.TopicOverrides(b, found...)
+		overrides, err := adminapi.TopicOverrides(b, found...)
 		if err != nil {
 			return err
 		}
@@ -162,7 +162,7 @@ func (a *Admin) create(ctx context.Context, topics []kafka.Topic) ([]struct{}, [
 	errs := make([]error, len(topics))
 	retried := false
 	err := a.change(ctx, "creating topic "+topics[0].Name, func(client sarama.Client, _ sarama.ClusterAdmin) error {
-		results, err := broker.CreateTopics(client, details)
+		results, err := adminapi.CreateTopics(client, details)
 		for i, t := range topics {
 			errs[i] = cmp.Or(unplaced[i], results[t.Name])
 			if retried && errors.Is(errs[i], sarama.ErrTopicAlreadyExists) { // the first attempt succeeded but timed out
@@ -213,7 +213,7 @@ func (a *Admin) Change(ctx context.Context, name string, c kafka.TopicChange) er
 	}
 	if len(c.Set)+len(c.Unset) > 0 {
 		err := a.change(ctx, "updating the configuration of topic "+name, func(client sarama.Client, _ sarama.ClusterAdmin) error {
-			return broker.AlterViaAnyBroker(client, broker.Topic(name), broker.Change{Set: c.Set, Unset: c.Unset})
+			return adminapi.AlterViaAnyBroker(client, adminapi.Topic(name), adminapi.Change{Set: c.Set, Unset: c.Unset})
 		})
 		if err != nil {
 			return err
@@ -251,7 +251,7 @@ func (a *Admin) ValidateSettings(ctx context.Context, name string, c kafka.Topic
 			return err
 		}
 		const validateOnly = true
-		return broker.Alter(b, broker.Topic(name), broker.Change{Set: c.Set, Unset: c.Unset}, validateOnly)
+		return adminapi.Alter(b, adminapi.Topic(name), adminapi.Change{Set: c.Set, Unset: c.Unset}, validateOnly)
 	})
 }
 
@@ -335,7 +335,7 @@ func (a *Admin) TopicIDs(ctx context.Context) (map[string]string, error) {
 		}
 		for _, t := range resp.Topics {
 			if t.Uuid != (sarama.Uuid{}) {
-				ids[t.Name] = broker.DirectoryID(t.Uuid).String()
+				ids[t.Name] = adminapi.DirectoryID(t.Uuid).String()
 			}
 		}
 		return nil

@@ -12,10 +12,10 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
+	"weir/provision/fleet/rollout"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/remote"
-	"weir/provision/rollout"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 // ControllerBy returns the controller ID as reported by the broker at address (host:port).
@@ -29,8 +29,8 @@ func (a *Admin) ControllerBy(ctx context.Context, address string) (int32, error)
 
 // listBrokers returns the metadata without topics from the broker at address.
 func (a *Admin) listBrokers(ctx context.Context, address string) (*sarama.MetadataResponse, error) {
-	return broker.WithConn(ctx, a.config(ctx), address, func(b *sarama.Broker) (*sarama.MetadataResponse, error) {
-		return b.GetMetadata(broker.MetadataWithoutTopics(a.access.Version))
+	return adminapi.WithConn(ctx, a.config(ctx), address, func(b *sarama.Broker) (*sarama.MetadataResponse, error) {
+		return b.GetMetadata(adminapi.MetadataWithoutTopics(a.access.Version))
 	})
 }
 

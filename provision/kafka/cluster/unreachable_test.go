@@ -12,9 +12,9 @@ import (
 	"github.com/IBM/sarama"
 	"golang.org/x/crypto/ssh"
 
+	"weir/provision/fleet/rollout"
 	"weir/provision/kafka"
-	"weir/provision/rollout"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 // During a first installation, all connections are refused until the brokers have started.

@@ -11,11 +11,11 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
+	"weir/provision/fleet/rollout"
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/kafkatest"
-	"weir/provision/rollout"
 )
 
 // securedFixture wraps a running secured broker with test helpers.
@@ -31,8 +31,8 @@ func (c securedFixture) must(err error) {
 	}
 }
 
-func (c securedFixture) login(user string, p access.Password) broker.Login {
-	return broker.Login{User: user, Password: p.Text, Mechanism: p.Mechanism, Authority: c.CA}
+func (c securedFixture) login(user string, p access.Password) adminapi.Login {
+	return adminapi.Login{User: user, Password: p.Text, Mechanism: p.Mechanism, Authority: c.CA}
 }
 
 // user creates a user and waits until the broker has applied the password and all ACLs.
@@ -73,10 +73,10 @@ func TestSecuredCluster_Users_WithJVM(t *testing.T) {
 
 func (c securedFixture) refusals(t *testing.T) {
 	c.user("shop", kafkatest.ShopPermissions()).AssertShopPermissions(t)
-	for _, l := range []broker.Login{
+	for _, l := range []adminapi.Login{
 		c.login("nobody", access.Password{Mechanism: access.SCRAM512, Text: "x"}), c.login("shop", access.Password{Mechanism: access.SCRAM512, Text: "x"}),
 	} {
-		if err := c.Admin.Access().LogIn(t.Context(), c.Passwords, l); !errors.Is(err, broker.ErrWrongPassword) {
+		if err := c.Admin.Access().LogIn(t.Context(), c.Passwords, l); !errors.Is(err, adminapi.ErrWrongPassword) {
 			t.Errorf("%s: got %v, want that the password is wrong", l.User, err)
 		}
 	}
@@ -164,7 +164,7 @@ func (c securedFixture) rotation(t *testing.T) {
 	c.must(c.Admin.RevokePassword(t.Context(), "rotating", old.Mechanism))
 	c.must(c.Admin.RevokePassword(t.Context(), "rotating", old.Mechanism)) // revoking twice must succeed
 	c.eventually(func(context.Context) error {
-		if err := authenticate(old); !errors.Is(err, broker.ErrWrongPassword) {
+		if err := authenticate(old); !errors.Is(err, adminapi.ErrWrongPassword) {
 			return errors.New("the old password still works")
 		}
 		return authenticate(next)

@@ -7,12 +7,12 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/broker"
-	"weir/provision/health"
+	"weir/provision/fleet/health"
 	"weir/provision/kafka"
-	"weir/provision/phrase"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/client/rawrequest"
+	"weir/provision/message/phrase"
 	"weir/provision/problem"
-	"weir/provision/wire"
 )
 
 // View is a snapshot of a cluster's metadata. All health and safety checks operate on it.
@@ -23,13 +23,13 @@ type View struct {
 	// arbitrary broker unless Quorum is set.
 	Controller int32 `json:"controller"`
 	// Quorum describes the KRaft controller quorum, if there is one and it was queried.
-	Quorum *broker.Quorum `json:"quorum,omitempty"`
+	Quorum *adminapi.Quorum `json:"quorum,omitempty"`
 	// Brokers holds the host:port addresses of the registered brokers, by ID.
 	Brokers map[int32]string `json:"brokers"`
 	// Racks holds the rack of each broker that has one, by ID.
 	Racks map[int32]string `json:"racks,omitempty"`
 	// Cordons has the cordon of each broker, after [Admin.ReadCordons].
-	Cordons map[int32]broker.Cordon `json:"-"`
+	Cordons map[int32]adminapi.Cordon `json:"-"`
 	// NearlyFull holds the brokers that have a log directory without room for replicas, after [View.MarkNearlyFull].
 	NearlyFull map[int32]bool `json:"-"`
 	// Demotions lists the demoted brokers. It is also empty if they are unknown; see [View.Knows].
@@ -51,7 +51,7 @@ type Topic struct {
 	Internal bool
 	// Err is set if the broker could not describe the topic.
 	Err error
-	// ThrottledFollowers is the topic's [broker.FollowerReplicas]. It belongs to [TopicSettings].
+	// ThrottledFollowers is the topic's [adminapi.FollowerReplicas]. It belongs to [TopicSettings].
 	ThrottledFollowers string
 }
 
@@ -235,7 +235,7 @@ func (v *View) SetRack(id int32, rack string) {
 
 // Follows reports whether node id is a voter that has nearly all of the metadata.
 func (v View) Follows(id int32) bool {
-	return v.Quorum != nil && slices.ContainsFunc(v.Quorum.Voters, func(r broker.QuorumReplica) bool { return r.ID == id && CaughtUp(r) })
+	return v.Quorum != nil && slices.ContainsFunc(v.Quorum.Voters, func(r adminapi.QuorumReplica) bool { return r.ID == id && CaughtUp(r) })
 }
 
 // Electable returns the replicas that the controller may elect as leader without an unclean election. The other
@@ -335,7 +335,7 @@ func ReplicaRange(lowest, highest int) string {
 }
 
 // Key identifies the partition.
-func (p Partition) Key() wire.Partition { return wire.Partition{Topic: p.Topic, ID: p.ID} }
+func (p Partition) Key() rawrequest.Partition { return rawrequest.Partition{Topic: p.Topic, ID: p.ID} }
 
 // Missing returns the replicas that are not in sync, in the order of Replicas.
 func (p Partition) Missing() []int32 {

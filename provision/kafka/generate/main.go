@@ -51,7 +51,7 @@ func run(ctx context.Context, names []string) error {
 		}
 		lock, err := lockOf(ctx, store, v.Coordinates())
 		if err == nil {
-			err = writeTable(ctx, store, lock, "../configdef/"+v.Series+".tsv")
+			err = writeTable(ctx, store, lock, "configdef/"+v.Series+".tsv")
 		}
 		if err != nil {
 			return err

@@ -9,8 +9,8 @@ import (
 	"github.com/IBM/sarama"
 
 	"weir/provision/kafka"
+	"weir/provision/kafka/client/registry"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/registry"
 )
 
 // RefusingAdmin returns an Admin for a KRaft cluster whose brokers all refuse connections.

@@ -16,10 +16,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"weir/provision/broker"
 	"weir/provision/kafka"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/client/registry/registrytest"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/registry/registrytest"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
 )
@@ -207,7 +207,7 @@ func (f *Fake) describeQuorum(r *kmsg.DescribeQuorumResponse) {
 	r.Topics = []kmsg.DescribeQuorumResponseTopic{{Partitions: []kmsg.DescribeQuorumResponseTopicPartition{p}}}
 }
 
-func directoryOf(id int32) broker.DirectoryID { return broker.DirectoryID{1, byte(id)} }
+func directoryOf(id int32) adminapi.DirectoryID { return adminapi.DirectoryID{1, byte(id)} }
 
 func (f *Fake) describeConfigs(b kafka.Broker, asked kmsg.DescribeConfigsRequestResource) kmsg.DescribeConfigsResponseResource {
 	settings := kafka.MinISRKey + "=1"

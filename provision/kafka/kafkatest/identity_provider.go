@@ -11,9 +11,9 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 	"github.com/oauth2-proxy/mockoidc"
 
-	"weir/provision/address"
-	"weir/provision/certificate"
 	"weir/provision/kafka"
+	"weir/provision/kafka/security/certificate"
+	"weir/provision/remote/address"
 )
 
 // IdentityProvider is an OpenID Connect provider that serves HTTPS with a private CA. It can sign tokens while it is

@@ -11,11 +11,11 @@ import (
 	"github.com/IBM/sarama"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"weir/provision/broker/brokertest"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
+	"weir/provision/kafka/client/brokertest"
 	"weir/provision/remote/remotetest"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 // Role is how a node of a [Network] responds to DescribeQuorum.

@@ -12,8 +12,8 @@ import (
 	"github.com/IBM/sarama"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"weir/provision/broker/brokertest"
 	"weir/provision/kafka"
+	"weir/provision/kafka/client/brokertest"
 	"weir/provision/kafka/cluster"
 	"weir/provision/remote/remotetest"
 )

@@ -12,10 +12,10 @@ import (
 	"testing"
 	"time"
 
-	"weir/provision/certificate"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/loglevel"
+	"weir/provision/kafka/security/certificate"
 	"weir/testenv/child"
 )
 

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"weir/provision/jvm"
 	"weir/provision/kafka"
 	"weir/provision/machine"
+	"weir/provision/machine/jvm"
 )
 
 // Spec returns the article's cluster, with non-consecutive broker IDs.

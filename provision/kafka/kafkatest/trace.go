@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"weir/provision/fleet"
-	"weir/provision/rollout"
+	"weir/provision/fleet/rollout"
 )
 
 // Trace lists the calls to a guard, each with the requests and scripts that it caused and with its result.

@@ -8,9 +8,9 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/client/rawrequest"
 	"weir/provision/remote"
-	"weir/provision/wire"
 )
 
 // User is an authenticated client. Each method attempts one operation and returns the cluster's error, if any.
@@ -19,10 +19,10 @@ type User struct {
 }
 
 // Connect authenticates to the brokers at the given addresses through dialer.
-func Connect(t *testing.T, dialer remote.Dialer, l broker.Login, addresses ...string) (User, error) {
+func Connect(t *testing.T, dialer remote.Dialer, l adminapi.Login, addresses ...string) (User, error) {
 	t.Helper()
 	const response = 20 * time.Second
-	c := broker.Access{Client: "user", Version: sarama.V3_9_0_0, Negotiates: true, Dialer: dialer, Answer: response}.Config(context.WithoutCancel(t.Context()))
+	c := adminapi.Access{Client: "user", Version: sarama.V3_9_0_0, Negotiates: true, Dialer: dialer, Answer: response}.Config(context.WithoutCancel(t.Context()))
 	if err := l.Apply(c); err != nil {
 		return User{}, err
 	}
@@ -60,7 +60,7 @@ func (u User) Read(topic string) error {
 	if err != nil {
 		return err
 	}
-	_, err = wire.Fetch{Version: 11, Topic: topic, MaxBytes: 1 << 20}.From(leader)
+	_, err = rawrequest.Fetch{Version: 11, Topic: topic, MaxBytes: 1 << 20}.From(leader)
 	return err
 }
 

@@ -3,7 +3,7 @@ package kafkatest
 import (
 	"time"
 
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
 )
 
@@ -11,9 +11,9 @@ import (
 // ID.
 func QuorumView(behind map[int32]time.Duration, voters ...int32) cluster.View {
 	v := View()
-	v.Quorum, v.Controller = &broker.Quorum{Leader: voters[0]}, voters[0]
+	v.Quorum, v.Controller = &adminapi.Quorum{Leader: voters[0]}, voters[0]
 	for _, id := range voters {
-		v.Quorum.Voters = append(v.Quorum.Voters, broker.QuorumReplica{ID: id, Behind: behind[id]})
+		v.Quorum.Voters = append(v.Quorum.Voters, adminapi.QuorumReplica{ID: id, Behind: behind[id]})
 	}
 	return v
 }
@@ -27,7 +27,7 @@ func Replicated(replicas, insync []int32) cluster.Partition {
 func Offline(replicas, elr, lastKnown []int32) cluster.Partition {
 	p := Replicated(replicas, nil)
 	p.Leader = -1
-	p.SetEligible(broker.Eligible{Leaders: elr, LastKnown: lastKnown})
+	p.SetEligible(adminapi.Eligible{Leaders: elr, LastKnown: lastKnown})
 	return p
 }
 

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"weir/provision/address"
+	"weir/provision/remote/address"
 )
 
 // External is a listener that the brokers advertise at other addresses than their own, for clients that

@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"weir/provision/internal/jaas"
+	"weir/provision/kafka/internal/jaas"
 )
 
 // LoginSetting returns the sasl.jaas.config value for a client with the given credentials.

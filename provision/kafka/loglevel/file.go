@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/properties"
+	"weir/provision/machine/properties"
 )
 
 // log4j and log4j2 send all logs to the journal, which rotates them. Kafka's stock configuration also writes log

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 )
 
 // process imitates the loggers of a node. A logger with an empty level inherits one.
@@ -25,7 +25,7 @@ func (p process) running() Levels {
 	return all
 }
 
-func (p process) apply(c broker.Change) {
+func (p process) apply(c adminapi.Change) {
 	maps.Copy(p, c.Set)
 	for _, logger := range c.Unset {
 		p[logger] = ""

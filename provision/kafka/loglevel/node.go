@@ -6,7 +6,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 )
 
 // Node is a running broker or controller. Requests about its loggers must go to the node itself.
@@ -28,7 +28,7 @@ func (n Node) String() string {
 
 // Running returns the effective level of every logger that exists on the node. b must be connected to the node.
 func (n Node) Running(b *sarama.Broker) (Levels, error) {
-	entries, err := broker.SettingsOf(b, broker.Loggers(n.ID))
+	entries, err := adminapi.SettingsOf(b, adminapi.Loggers(n.ID))
 	running := Levels{}
 	for _, e := range entries {
 		running[e.Name] = e.Value
@@ -49,14 +49,14 @@ func (n Node) Set(b *sarama.Broker, declared, levels Levels) error {
 			set[logger] = levels.Of(logger)
 		}
 	}
-	return n.alter(b, broker.Change{Set: set})
+	return n.alter(b, adminapi.Change{Set: set})
 }
 
-func (n Node) alter(b *sarama.Broker, change broker.Change) error {
+func (n Node) alter(b *sarama.Broker, change adminapi.Change) error {
 	if len(change.Set)+len(change.Unset) == 0 {
 		return nil
 	}
-	return broker.Alter(b, broker.Loggers(n.ID), change, false)
+	return adminapi.Alter(b, adminapi.Loggers(n.ID), change, false)
 }
 
 // maxRounds bounds the requests of Restore. It needs about one for each level of the logger hierarchy.
@@ -92,8 +92,8 @@ func (n Node) Restore(b *sarama.Broker, declared Levels, loggers ...string) (cor
 
 // correction returns the change that gives the wrong loggers their declared levels. It unsets a logger if
 // possible, so that the logger follows later changes to its parent.
-func correction(declared, running Levels, wrong []string) broker.Change {
-	change := broker.Change{Set: map[string]string{}}
+func correction(declared, running Levels, wrong []string) adminapi.Change {
+	change := adminapi.Change{Set: map[string]string{}}
 	for _, logger := range wrong {
 		if canInherit(declared, running, logger) {
 			change.Unset = append(change.Unset, logger)

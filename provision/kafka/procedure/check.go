@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 )
 
 // Check returns an error unless the table lets a request proceed while a procedure is unfinished. It is for callers

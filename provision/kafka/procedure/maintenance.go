@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/demotion"
-	"weir/provision/phrase"
+	"weir/provision/kafka/procedure/demotion"
+	"weir/provision/message/phrase"
 )
 
 // demoting returns the brokers in maintenance that may lead although other replicas could. The cause is a new topic, or an

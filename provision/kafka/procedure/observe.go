@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/broker"
 	"weir/provision/inventory"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/demotion"
-	"weir/provision/phrase"
+	"weir/provision/kafka/procedure/demotion"
+	"weir/provision/message/phrase"
 )
 
 // Facts describes a cluster and its stack. Any fact may be missing, which results in a less specific observation.
@@ -21,9 +21,9 @@ type Facts struct {
 	// Update is the update that has begun since, or nil.
 	Update *Attempt
 	// Quorum is the leader's description of the quorum, or nil.
-	Quorum *broker.Quorum
+	Quorum *adminapi.Quorum
 	// Reassignments lists the partitions whose replicas are moving, whichever tool started them.
-	Reassignments []broker.Reassignment
+	Reassignments []adminapi.Reassignment
 	// Rebuilds describes the rebuilds that are running or were interrupted.
 	Rebuilds Rebuilds
 	// Restoring lists the topics into which a restore is running or was interrupted.
@@ -140,7 +140,7 @@ func (f Facts) votersChanged() bool {
 		applied[id] = machine
 	}
 	expected := cluster.ExpectedVoters(*f.Quorum, applied)
-	return len(expected) != len(f.Quorum.Voters) || slices.ContainsFunc(f.Quorum.Voters, func(v broker.QuorumReplica) bool { return expected[v.ID] == "" })
+	return len(expected) != len(f.Quorum.Voters) || slices.ContainsFunc(f.Quorum.Voters, func(v adminapi.QuorumReplica) bool { return expected[v.ID] == "" })
 }
 
 // Has reports whether a procedure is unfinished.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"weir/provision/broker"
 	"weir/provision/inventory"
+	"weir/provision/kafka/client/adminapi"
 )
 
 // combined returns a cluster of three nodes in combined mode.
@@ -25,16 +25,16 @@ func dedicated(l *Layout) { l.Dedicated, l.Voters = true, map[string]int32{"m4":
 
 func onInstance(id string) func(*Layout) { return func(l *Layout) { l.setInstance("m2", id) } }
 
-func quorum(voters ...int32) *broker.Quorum {
-	var q broker.Quorum
+func quorum(voters ...int32) *adminapi.Quorum {
+	var q adminapi.Quorum
 	for _, id := range voters {
-		q.Voters = append(q.Voters, broker.QuorumReplica{ID: id})
+		q.Voters = append(q.Voters, adminapi.QuorumReplica{ID: id})
 	}
 	return &q
 }
 
 // interrupted returns the facts of the combined cluster during an update.
-func interrupted(q *broker.Quorum, layouts ...Layout) Facts {
+func interrupted(q *adminapi.Quorum, layouts ...Layout) Facts {
 	return Facts{Applied: combined(), Update: &Attempt{Layouts: layouts}, Quorum: q}
 }
 

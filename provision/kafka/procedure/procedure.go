@@ -10,7 +10,7 @@ package procedure
 import (
 	"fmt"
 
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 )
 
 // Kind identifies a procedure or a request. Its values appear in JSON documents.

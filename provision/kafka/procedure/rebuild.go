@@ -3,8 +3,8 @@ package procedure
 import (
 	"fmt"
 
-	"weir/provision/broker"
-	"weir/provision/phrase"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/message/phrase"
 )
 
 // Rebuilds describes the brokers that are throttled or demoted until they have copied their replicas.
@@ -18,7 +18,7 @@ func (f Facts) rebuilding(id int32) Unfinished {
 	steps := []string{"copy any replicas that are not in sync yet", "restore the broker's leadership"}
 	if f.Rebuilds.Rate > 0 {
 		steps = []string{
-			fmt.Sprintf("%s, throttled to %s/s (%s)", steps[0], phrase.Bytes(f.Rebuilds.Rate), broker.FollowerRate),
+			fmt.Sprintf("%s, throttled to %s/s (%s)", steps[0], phrase.Bytes(f.Rebuilds.Rate), adminapi.FollowerRate),
 			"remove the throttle, and " + steps[1],
 		}
 	}

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"weir/provision/broker"
 	"weir/provision/inventory"
+	"weir/provision/kafka/client/adminapi"
 )
 
 func TestTable_HasOneEntryForEveryPair(t *testing.T) {
@@ -90,7 +90,7 @@ func TestObservation_Check(t *testing.T) {
 	const finish = "the move to dedicated controllers has not finished\nhint: to finish it, run `ops up`"
 	halfway := interrupted(quorum(0, 1, 2, 3005), edited(dedicated))
 	recovering := Facts{Applied: combined(), Recovery: "ops quorum recover --lost m2"}
-	moving := Facts{Applied: combined(), Reassignments: []broker.Reassignment{{Topic: "orders", Partition: 3}}}
+	moving := Facts{Applied: combined(), Reassignments: []adminapi.Reassignment{{Topic: "orders", Partition: 3}}}
 	if got := Observe(moving).Unfinished; len(got) != 1 || got[0].Kind != Reassignment || !strings.Contains(got[0].Remaining[0], "orders-3") {
 		t.Errorf("got %v, want the reassignment of orders-3", got)
 	}

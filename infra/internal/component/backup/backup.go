@@ -15,11 +15,11 @@ import (
 	"weir/infra/internal/survey"
 	"weir/infra/internal/unknown"
 	"weir/infra/internal/validate"
-	"weir/provision/address"
-	"weir/provision/backup"
 	"weir/provision/inventory"
+	"weir/provision/job/backup"
 	"weir/provision/kafka/access"
 	"weir/provision/release"
+	"weir/provision/remote/address"
 )
 
 // Component is the descriptor of the backups section.

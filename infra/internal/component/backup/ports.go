@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"weir/infra/internal/config"
-	"weir/provision/backup"
+	"weir/provision/job/backup"
 )
 
 const firstPort, portRange = 9500, 100

@@ -11,9 +11,9 @@ import (
 	"weir/infra/internal/component/jobs"
 	"weir/infra/internal/config"
 	"weir/infra/internal/survey"
-	"weir/provision/backup"
+	"weir/provision/job/backup"
 	"weir/provision/machine"
-	"weir/provision/systemd"
+	"weir/provision/machine/systemd"
 )
 
 // Recover recovers the backups and their secrets from the units.

@@ -7,8 +7,8 @@ import (
 
 	"weir/infra/internal/config"
 	"weir/infra/internal/survey"
-	"weir/provision/backup"
 	"weir/provision/job"
+	"weir/provision/job/backup"
 	"weir/provision/machine"
 )
 

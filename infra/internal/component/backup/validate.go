@@ -12,9 +12,9 @@ import (
 	"weir/infra/internal/component"
 	"weir/infra/internal/config"
 	"weir/infra/internal/validate"
-	"weir/provision/backup"
+	"weir/provision/job/backup"
 	"weir/provision/kafka"
-	"weir/provision/layout"
+	"weir/provision/machine/layout"
 )
 
 const defaultInterval = config.Duration(30 * time.Second)

@@ -12,10 +12,10 @@ import (
 	"weir/provision/connect"
 	"weir/provision/inventory"
 	"weir/provision/job"
-	"weir/provision/jvm"
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
 	"weir/provision/machine"
+	"weir/provision/machine/jvm"
 	"weir/provision/release"
 )
 

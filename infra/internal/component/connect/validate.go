@@ -12,8 +12,8 @@ import (
 	"weir/provision/connect"
 	"weir/provision/connect/connector"
 	"weir/provision/kafka"
-	"weir/provision/kafka/internaltopic"
-	"weir/provision/properties"
+	"weir/provision/kafka/data/internaltopic"
+	"weir/provision/machine/properties"
 )
 
 // Validate implements [component.Component].

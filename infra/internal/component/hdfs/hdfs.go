@@ -11,13 +11,13 @@ import (
 	"weir/infra/internal/config"
 	"weir/infra/internal/declare"
 	"weir/infra/weir"
-	"weir/provision/address"
 	"weir/provision/hdfs"
 	"weir/provision/inventory"
-	"weir/provision/jvm"
-	"weir/provision/layout"
 	"weir/provision/machine"
+	"weir/provision/machine/jvm"
+	"weir/provision/machine/layout"
 	"weir/provision/release"
+	"weir/provision/remote/address"
 )
 
 // Component is the descriptor of the hdfs section.

@@ -9,8 +9,8 @@ import (
 	"weir/infra/internal/config"
 	"weir/infra/internal/survey"
 	"weir/provision/hdfs"
-	"weir/provision/jvm"
-	"weir/provision/layout"
+	"weir/provision/machine/jvm"
+	"weir/provision/machine/layout"
 )
 
 // Discover parses the HDFS config files. Whether its machines need to be listed in the stack file is decided

@@ -7,7 +7,7 @@ import (
 	"weir/infra/internal/config"
 	"weir/infra/internal/validate"
 	"weir/provision/hdfs"
-	"weir/provision/systemd"
+	"weir/provision/machine/systemd"
 )
 
 // Validate implements [component.Component].

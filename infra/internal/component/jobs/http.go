@@ -7,9 +7,9 @@ import (
 
 	"weir/infra/internal/config"
 	"weir/infra/internal/validate"
-	"weir/provision/address"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
+	"weir/provision/remote/address"
 )
 
 // defaultHTTPPort is the default port of a calculator's web page. It lies above the jobs' metrics ports.

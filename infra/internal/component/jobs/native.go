@@ -20,7 +20,7 @@ import (
 	"weir/provision/job"
 	"weir/provision/kafka"
 	"weir/provision/machine"
-	"weir/provision/systemd"
+	"weir/provision/machine/systemd"
 )
 
 // native runs one of weir's programs as a systemd service.

@@ -16,7 +16,7 @@ import (
 
 	"weir/infra/internal/config"
 	"weir/provision/problem"
-	"weir/provision/programs"
+	"weir/provision/workstation/programs"
 )
 
 const (

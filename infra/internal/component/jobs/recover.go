@@ -13,7 +13,7 @@ import (
 	"weir/provision/inventory"
 	"weir/provision/job"
 	"weir/provision/machine"
-	"weir/provision/systemd"
+	"weir/provision/machine/systemd"
 )
 
 // Recover recovers the jobs on all machines. Their metrics ports reveal the order in which they were declared.

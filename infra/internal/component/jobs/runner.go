@@ -10,10 +10,10 @@ import (
 	"weir/infra/internal/validate"
 	"weir/provision/inventory"
 	"weir/provision/machine"
+	"weir/provision/machine/systemd"
 	"weir/provision/problem"
-	"weir/provision/programs"
 	"weir/provision/release"
-	"weir/provision/systemd"
+	"weir/provision/workstation/programs"
 )
 
 // Platform is a server that runs a kind of job.

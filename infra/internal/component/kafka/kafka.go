@@ -9,10 +9,10 @@ import (
 	"weir/infra/internal/component"
 	"weir/infra/internal/config"
 	"weir/infra/internal/declare"
-	"weir/provision/configdef"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
-	"weir/provision/kafka/storage"
+	"weir/provision/kafka/configdef"
+	"weir/provision/kafka/data/storage"
 	"weir/provision/release"
 )
 

@@ -8,10 +8,10 @@ import (
 	"weir/infra/internal/carry"
 	"weir/infra/internal/config"
 	"weir/infra/weir"
-	"weir/provision/address"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/problem"
+	"weir/provision/remote/address"
 )
 
 // declareListeners sets the inputs for the custom and external listeners, and for security. Inputs that the stack

@@ -3,7 +3,7 @@ package kafka
 import (
 	"weir/infra/internal/config"
 	"weir/infra/internal/survey"
-	"weir/provision/plugin"
+	"weir/provision/release/plugin"
 )
 
 // recoverPlugins returns the plugins that are recorded in a machine's configuration directory.

@@ -10,9 +10,9 @@ import (
 
 	"weir/infra/internal/config"
 	"weir/infra/internal/validate"
-	"weir/provision/configdef"
 	"weir/provision/kafka"
-	"weir/provision/layout"
+	"weir/provision/kafka/configdef"
+	"weir/provision/machine/layout"
 )
 
 const defaultPort = 9092

@@ -10,8 +10,8 @@ import (
 	"weir/infra/internal/component"
 	"weir/infra/internal/config"
 	"weir/infra/internal/validate"
-	"weir/provision/configdef"
 	"weir/provision/kafka"
+	"weir/provision/kafka/configdef"
 	"weir/provision/kafka/listener"
 	"weir/provision/problem"
 )

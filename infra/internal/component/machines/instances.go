@@ -10,7 +10,7 @@ import (
 
 	"weir/infra/internal/declare"
 	"weir/infra/weir"
-	"weir/provision/catalog"
+	"weir/provision/component/catalog"
 	"weir/provision/inventory"
 	"weir/provision/problem"
 )

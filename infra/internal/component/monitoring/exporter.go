@@ -11,11 +11,11 @@ import (
 	"weir/infra/internal/component"
 	"weir/infra/internal/component/jobs"
 	"weir/infra/internal/config"
-	"weir/provision/address"
 	"weir/provision/job"
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
 	"weir/provision/monitoring"
+	"weir/provision/remote/address"
 )
 
 // probes returns the configured servers that an exporter on any of the given machines can query.

@@ -12,10 +12,10 @@ import (
 	"weir/infra/internal/declare"
 	"weir/infra/internal/survey"
 	"weir/infra/internal/validate"
-	"weir/provision/address"
 	"weir/provision/inventory"
 	"weir/provision/monitoring"
 	"weir/provision/release"
+	"weir/provision/remote/address"
 )
 
 // Component is the descriptor of the monitoring section.

@@ -8,10 +8,10 @@ import (
 	"weir/infra/internal/carry"
 	"weir/infra/internal/component/jobs"
 	"weir/infra/internal/config"
-	"weir/provision/address"
 	"weir/provision/kafka"
 	"weir/provision/machine"
 	"weir/provision/monitoring"
+	"weir/provision/remote/address"
 )
 
 // exportsKafkaMetrics reports whether the brokers and controllers export metrics.

@@ -12,8 +12,8 @@ import (
 	"weir/infra/internal/declare"
 	"weir/infra/weir"
 	"weir/provision/inventory"
-	"weir/provision/jvm"
 	"weir/provision/machine"
+	"weir/provision/machine/jvm"
 	"weir/provision/spark"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"weir/infra/internal/config"
 	"weir/infra/internal/validate"
+	"weir/provision/machine/systemd"
 	"weir/provision/problem"
-	"weir/provision/systemd"
 )
 
 // Validate validates the settings that only apply to Spark jobs.

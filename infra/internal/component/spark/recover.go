@@ -7,8 +7,8 @@ import (
 	"weir/infra/internal/component/jobs"
 	"weir/infra/internal/config"
 	"weir/infra/internal/survey"
+	"weir/provision/machine/systemd"
 	"weir/provision/spark"
-	"weir/provision/systemd"
 )
 
 // Discover does nothing, because Recover recovers the whole section.

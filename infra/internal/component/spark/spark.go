@@ -13,7 +13,7 @@ import (
 	"weir/infra/internal/declare"
 	"weir/infra/weir"
 	"weir/provision/inventory"
-	"weir/provision/jvm"
+	"weir/provision/machine/jvm"
 	"weir/provision/release"
 	"weir/provision/spark"
 )

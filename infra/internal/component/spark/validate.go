@@ -6,8 +6,8 @@ import (
 	"weir/infra/internal/component"
 	"weir/infra/internal/config"
 	"weir/infra/internal/validate"
+	"weir/provision/machine/systemd"
 	"weir/provision/spark"
-	"weir/provision/systemd"
 )
 
 // Validate implements [component.Component].

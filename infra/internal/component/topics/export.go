@@ -10,7 +10,7 @@ import (
 	"weir/provision/connect"
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 )
 
 // Undeclared returns declarations for the topics that a parsed config neither declares nor implies, sorted by name. They

@@ -10,7 +10,7 @@ import (
 
 	"weir/infra/internal/config"
 	"weir/infra/internal/validate"
-	"weir/provision/configdef"
+	"weir/provision/kafka/configdef"
 )
 
 // rules holds the parsed topicRules section. An invalid rule is reported once, and not enforced.

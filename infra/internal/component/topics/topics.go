@@ -11,9 +11,9 @@ import (
 	"weir/infra/internal/config"
 	"weir/infra/internal/declare"
 	"weir/infra/weir"
-	"weir/provision/configdef"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
+	"weir/provision/kafka/configdef"
 )
 
 // Component is the descriptor of the topics section.

@@ -9,7 +9,7 @@ import (
 	"weir/infra/internal/config"
 	"weir/provision/inventory"
 	"weir/provision/kafka/access"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 )
 
 // Found holds the users of a running cluster.

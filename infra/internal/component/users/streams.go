@@ -9,7 +9,7 @@ import (
 	"weir/infra/internal/config"
 	"weir/infra/internal/validate"
 	"weir/provision/kafka/access"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 	"weir/provision/problem"
 )
 

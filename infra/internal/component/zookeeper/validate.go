@@ -10,7 +10,7 @@ import (
 	"weir/infra/internal/component"
 	"weir/infra/internal/config"
 	"weir/infra/internal/validate"
-	"weir/provision/configdef"
+	"weir/provision/kafka/configdef"
 	"weir/provision/kafka/listener"
 	"weir/provision/problem"
 	"weir/provision/zookeeper"

@@ -13,11 +13,11 @@ import (
 
 	"weir/infra/provider/internal/recorder"
 	"weir/provision/fleet"
-	"weir/provision/hint"
-	"weir/provision/kafka/expiry"
-	"weir/provision/kafka/receipt/probe"
+	"weir/provision/kafka/data/expiry"
+	"weir/provision/kafka/procedure/receipt/probe"
 	"weir/provision/machine"
-	"weir/provision/runlog"
+	"weir/provision/message/hint"
+	"weir/provision/workstation/runlog"
 )
 
 // Guarded bundles the guard for a component's change with extra data needed for the plan and the receipt.

@@ -7,8 +7,8 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/common/util/mapper"
 
 	"weir/infra/provider/internal/recorder"
-	"weir/provision/departure"
 	"weir/provision/fleet"
+	"weir/provision/fleet/departure"
 )
 
 // LostMachine is a machine that was removed from the cluster while it was unreachable.

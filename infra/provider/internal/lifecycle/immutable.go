@@ -5,7 +5,7 @@ import (
 	"path"
 	"slices"
 
-	"weir/provision/departure"
+	"weir/provision/fleet/departure"
 	"weir/provision/machine"
 	"weir/provision/problem"
 )

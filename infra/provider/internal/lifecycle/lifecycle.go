@@ -13,11 +13,11 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/common/util/mapper"
 
 	"weir/infra/provider/internal/recorder"
-	"weir/provision/departure"
 	"weir/provision/fleet"
-	"weir/provision/hint"
-	"weir/provision/rollout"
-	"weir/provision/runlog"
+	"weir/provision/fleet/departure"
+	"weir/provision/fleet/rollout"
+	"weir/provision/message/hint"
+	"weir/provision/workstation/runlog"
 )
 
 // Resource implements the operations of a resource. A is the component's argument type and S is its state type, which

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"testing"
 
-	"weir/provision/hint"
-	"weir/provision/rollout"
+	"weir/provision/fleet/rollout"
+	"weir/provision/message/hint"
 )
 
 func TestUnfinishedReason_ListsPendingMachinesOrEndsWithHint(t *testing.T) {

@@ -9,9 +9,9 @@ import (
 	"unicode/utf8"
 
 	"weir/provision/machine"
-	"weir/provision/mount"
-	"weir/provision/phrase"
-	"weir/provision/properties"
+	"weir/provision/machine/mount"
+	"weir/provision/machine/properties"
+	"weir/provision/message/phrase"
 )
 
 // Shown is a machine's state in the form that the engine diffs, stores and prints. The desired state (from

@@ -13,13 +13,13 @@ import (
 	p "github.com/pulumi/pulumi-go-provider"
 
 	"weir/infra/provider/internal/recorder"
-	"weir/provision/departure"
 	"weir/provision/fleet"
+	"weir/provision/fleet/departure"
+	"weir/provision/fleet/rollout"
 	"weir/provision/machine"
 	"weir/provision/remote"
-	"weir/provision/rollout"
-	"weir/provision/runlog"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
+	"weir/provision/workstation/runlog"
 )
 
 // previewContext holds a preview's assumptions about a component's machines.

@@ -4,9 +4,9 @@ import (
 	"context"
 
 	"weir/infra/provider/internal/recorder"
-	"weir/provision/departure"
 	"weir/provision/fleet"
-	"weir/provision/runlog"
+	"weir/provision/fleet/departure"
+	"weir/provision/workstation/runlog"
 )
 
 // read inspects the machines and stores the observed state in the "machines" input, in which Check stores the

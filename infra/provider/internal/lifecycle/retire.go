@@ -1,7 +1,7 @@
 package lifecycle
 
 import (
-	"weir/provision/nodeid"
+	"weir/provision/inventory/nodeid"
 	"weir/provision/problem"
 )
 

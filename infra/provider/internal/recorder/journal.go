@@ -6,10 +6,10 @@ import (
 	"strings"
 	"sync"
 
-	"weir/provision/journal"
 	"weir/provision/machine"
+	"weir/provision/machine/journal"
 	"weir/provision/remote"
-	"weir/provision/runlog"
+	"weir/provision/workstation/runlog"
 )
 
 // unjournaled collects the steps of one request that went through the API of Kafka or Connect. Steps on a machine are

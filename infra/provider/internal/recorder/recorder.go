@@ -13,9 +13,9 @@ import (
 
 	"weir/provision/fleet"
 	"weir/provision/machine"
-	"weir/provision/programs"
 	"weir/provision/remote"
-	"weir/provision/runlog"
+	"weir/provision/workstation/programs"
+	"weir/provision/workstation/runlog"
 )
 
 // Runs records the provider's activity in the log of the current ops run, or in a new run log if the pulumi CLI

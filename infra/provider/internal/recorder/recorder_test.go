@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"weir/provision/rollout"
-	"weir/provision/runlog"
+	"weir/provision/fleet/rollout"
+	"weir/provision/workstation/runlog"
 )
 
 func TestGates_LogsEachWaitReasonOnce(t *testing.T) {

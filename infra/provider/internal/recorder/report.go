@@ -8,9 +8,9 @@ import (
 
 	p "github.com/pulumi/pulumi-go-provider"
 
+	"weir/provision/fleet/rollout"
 	"weir/provision/machine"
-	"weir/provision/rollout"
-	"weir/provision/runlog"
+	"weir/provision/workstation/runlog"
 )
 
 // timeUnit is the precision of durations in messages.

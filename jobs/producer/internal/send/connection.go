@@ -6,7 +6,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/jobs/cluster"
+	"weir/jobs/kafkaclient"
 )
 
 const (
@@ -20,8 +20,8 @@ const (
 )
 
 // Config returns the client configuration that writers require.
-func Config(clientID string, v cluster.Version) *sarama.Config {
-	c := cluster.Config(clientID, v)
+func Config(clientID string, v kafkaclient.Version) *sarama.Config {
+	c := kafkaclient.Config(clientID, v)
 	c.Net.MaxOpenRequests = maxInFlight
 	c.Metadata.Retry.Max = 0 // writers do their own retrying and logging
 	return c
@@ -70,7 +70,7 @@ func (p partition) connect(failed bool) (connection, error) {
 	if err != nil {
 		return nil, err
 	}
-	conn, err := cluster.Dial(leader.Addr(), p.client.Config())
+	conn, err := kafkaclient.Dial(leader.Addr(), p.client.Config())
 	if err != nil {
 		return nil, err
 	}
@@ -97,5 +97,5 @@ func (p partition) dial() (*sarama.Broker, error) {
 	if err != nil {
 		return nil, err
 	}
-	return cluster.Connect(known.Addr(), p.client.Config())
+	return kafkaclient.Connect(known.Addr(), p.client.Config())
 }

@@ -8,8 +8,8 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/jobs/cluster"
-	"weir/provision/wire"
+	"weir/jobs/kafkaclient"
+	"weir/provision/kafka/client/rawrequest"
 )
 
 const (
@@ -96,7 +96,7 @@ func (r *reverseScanner) retry(ctx context.Context, read func() error) error {
 			return err
 		}
 		r.disconnect()
-		if cluster.Pause(ctx, failures) != nil {
+		if kafkaclient.Pause(ctx, failures) != nil {
 			return context.Cause(ctx)
 		}
 		_ = r.client.RefreshMetadata(r.topic) // best effort; errors surface on the next attempt
@@ -110,7 +110,7 @@ func (r *reverseScanner) fetch(from, to int64) (next int64, err error) {
 			return from, err
 		}
 	}
-	block, err := wire.Fetch{Version: 11, Topic: r.topic, ID: r.id, Offset: from, MaxBytes: fetchBytes, MaxWait: time.Second}.From(r.broker)
+	block, err := rawrequest.Fetch{Version: 11, Topic: r.topic, ID: r.id, Offset: from, MaxBytes: fetchBytes, MaxWait: time.Second}.From(r.broker)
 	if err != nil {
 		return from, fmt.Errorf("fetch from %s: %w", r.broker.Addr(), err)
 	}
@@ -122,7 +122,7 @@ func (r *reverseScanner) fetch(from, to int64) (next int64, err error) {
 
 // scan records the last matching record in the offset range [from, to), and returns the offset that follows the block.
 func (r *reverseScanner) scan(block *sarama.FetchResponseBlock, from, to int64) (next int64) {
-	next, _ = wire.Walk(block, from, func(offset int64, _ *sarama.RecordBatch, record *sarama.Record) bool {
+	next, _ = rawrequest.Walk(block, from, func(offset int64, _ *sarama.RecordBatch, record *sarama.Record) bool {
 		for _, h := range record.Headers {
 			if offset < to && string(h.Key) == RunHeader && r.match(h.Value) {
 				r.found = &Found{Offset: offset, Header: h.Value, Value: record.Value}

@@ -9,8 +9,8 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/jobs/cluster"
-	"weir/provision/wire"
+	"weir/jobs/kafkaclient"
+	"weir/provision/kafka/client/rawrequest"
 )
 
 // The Produce API key and the supported versions (see "Produce API" in the Kafka protocol guide). Version 3
@@ -24,7 +24,7 @@ const (
 // produceConn is a connection for Produce requests. It writes batches directly from their buffers.
 type produceConn struct {
 	partition
-	conn        *cluster.Connection
+	conn        *kafkaclient.Connection
 	version     int16
 	clientID    string
 	timeout     time.Duration // write and read timeout for each request
@@ -40,7 +40,7 @@ type pendingRequest struct {
 	callback    func(offset int64, err error)
 }
 
-func newProduceConn(p partition, conn *cluster.Connection, version int16, config *sarama.Config) *produceConn {
+func newProduceConn(p partition, conn *kafkaclient.Connection, version int16, config *sarama.Config) *produceConn {
 	l := &produceConn{
 		partition: p, conn: conn, version: version, clientID: config.ClientID, timeout: config.Net.ReadTimeout,
 		pending: make(chan pendingRequest, maxInFlight), done: make(chan struct{}),
@@ -123,7 +123,7 @@ func (l *produceConn) read(buf []byte) ([]byte, error) {
 	if err := l.conn.SetReadDeadline(time.Now().Add(l.timeout)); err != nil {
 		return buf, err
 	}
-	return wire.ReadFrame(l.conn, buf, maxResponseBytes)
+	return rawrequest.ReadFrame(l.conn, buf, maxResponseBytes)
 }
 
 // outcome decodes a response for a single topic and partition.

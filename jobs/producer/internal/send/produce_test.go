@@ -11,7 +11,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/jobs/cluster"
+	"weir/jobs/kafkaclient"
 )
 
 // listener is a minimal broker that leads partition 0 of topic t and implements just enough of the protocol for
@@ -45,9 +45,9 @@ func listen(t testing.TB, answer func() sarama.KError) *listener {
 }
 
 func (l *listener) connect(bool) (connection, error) {
-	config := Config("test", cluster.Version{})
+	config := Config("test", kafkaclient.Version{})
 	config.ApiVersionsRequest = false
-	conn, err := cluster.Dial(l.Addr().String(), config)
+	conn, err := kafkaclient.Dial(l.Addr().String(), config)
 	if err != nil {
 		return nil, err
 	}

@@ -5,7 +5,7 @@ import (
 	"math"
 	"time"
 
-	"weir/jobs/cluster"
+	"weir/jobs/kafkaclient"
 )
 
 const (
@@ -54,7 +54,7 @@ func (o owner) validatesEpoch() (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	version, err := (&cluster.Connection{Broker: broker}).HighestVersion(initProducerIDKey, 0, epochCheckVersion)
+	version, err := (&kafkaclient.Connection{Broker: broker}).HighestVersion(initProducerIDKey, 0, epochCheckVersion)
 	if err != nil {
 		return false, fmt.Errorf("query transaction coordinator: %w", err)
 	}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/jobs/cluster"
+	"weir/jobs/kafkaclient"
 )
 
 // maxSequenceErrors is the number of out-of-order sequence errors after which acknowledged records are
@@ -68,7 +68,7 @@ func (w *Writer) backOff() {
 		w.lastLogged = text
 		w.log.Warn("send failed, retrying", "after-offset", w.lastOffset, "error", text)
 	}
-	w.pause = time.After(cluster.Backoff(w.failures, 0))
+	w.pause = time.After(kafkaclient.Backoff(w.failures, 0))
 }
 
 // release recycles acknowledged batches in order. If final is true, it also releases those that follow an

@@ -8,7 +8,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/jobs/cluster"
+	"weir/jobs/kafkaclient"
 )
 
 const (
@@ -85,7 +85,7 @@ func (o owner) retry(ctx context.Context, step func() error) error {
 		case nonRetriable(err):
 			return err
 		}
-		if cluster.Pause(ctx, failures) != nil {
+		if kafkaclient.Pause(ctx, failures) != nil {
 			return fmt.Errorf("%w: %w", context.Cause(ctx), err)
 		}
 		if !errors.Is(err, sarama.ErrConcurrentTransactions) {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/jobs/cluster"
+	"weir/jobs/kafkaclient"
 )
 
 // Options configures a Writer.
@@ -72,7 +72,7 @@ type Writer struct {
 
 // NewWriter returns a writer for partition id. The client must have been created with Config.
 func NewWriter(client sarama.Client, id int32, o Options) *Writer {
-	return newWriter(partition{client, o.Topic, id, o.Acks, cluster.IsLegacy(client.Config())}, id, o)
+	return newWriter(partition{client, o.Topic, id, o.Acks, kafkaclient.IsLegacy(client.Config())}, id, o)
 }
 
 func newWriter(l leader, id int32, o Options) *Writer {

@@ -8,7 +8,7 @@ import (
 	"errors"
 	"slices"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
 	"weir/provision/kafka/access"
 	"weir/provision/kafka/cluster"
@@ -25,7 +25,7 @@ type Binding struct {
 }
 
 // List returns the sorted ACLs of a user, or of all users if user is empty.
-func List(ctx context.Context, s *connection.Session, user string) ([]Binding, error) {
+func List(ctx context.Context, s *opsconn.Session, user string) ([]Binding, error) {
 	admin, err := s.Admin(ctx)
 	if err != nil {
 		return nil, err
@@ -71,7 +71,7 @@ func Undeclared(all []Binding) []Binding {
 }
 
 // Delete deletes the given ACLs.
-func Delete(ctx context.Context, s *connection.Session, all []Binding) error {
+func Delete(ctx context.Context, s *opsconn.Session, all []Binding) error {
 	admin, err := s.Admin(ctx)
 	if err != nil {
 		return err
@@ -112,7 +112,7 @@ type User struct {
 }
 
 // Users lists the users of a cluster, sorted by name.
-func Users(ctx context.Context, s *connection.Session) ([]User, error) {
+func Users(ctx context.Context, s *opsconn.Session) ([]User, error) {
 	rules, err := List(ctx, s, "")
 	if err != nil {
 		return nil, err
@@ -142,7 +142,7 @@ func Users(ctx context.Context, s *connection.Session) ([]User, error) {
 }
 
 // CheckPasswords tries each known password on every broker and returns the users with RefusedBy filled in.
-func CheckPasswords(ctx context.Context, s *connection.Session, all []User) ([]User, error) {
+func CheckPasswords(ctx context.Context, s *opsconn.Session, all []User) ([]User, error) {
 	results, err := s.TryPasswords(ctx)
 	for _, r := range results.Refused {
 		if i := slices.IndexFunc(all, func(u User) bool { return u.Name == r.User }); i >= 0 {
@@ -154,7 +154,7 @@ func CheckPasswords(ctx context.Context, s *connection.Session, all []User) ([]U
 
 // Remove deletes a user's ACLs, passwords and quotas. It deletes the ACLs first, so that open connections lose
 // access immediately.
-func Remove(ctx context.Context, s *connection.Session, u User) error {
+func Remove(ctx context.Context, s *opsconn.Session, u User) error {
 	rules, err := List(ctx, s, u.Name)
 	if err != nil {
 		return err

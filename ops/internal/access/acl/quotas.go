@@ -5,12 +5,12 @@ import (
 	"maps"
 	"slices"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/provision/kafka/access"
 )
 
 // UndeclaredQuotas returns the cluster's quotas except the declared ones, which are keyed by the users' names in Kafka.
-func UndeclaredQuotas(ctx context.Context, s *connection.Session, declared map[string]map[string]float64) ([]access.Limits, error) {
+func UndeclaredQuotas(ctx context.Context, s *opsconn.Session, declared map[string]map[string]float64) ([]access.Limits, error) {
 	admin, err := s.Admin(ctx)
 	if err != nil {
 		return nil, err
@@ -24,7 +24,7 @@ func UndeclaredQuotas(ctx context.Context, s *connection.Session, declared map[s
 }
 
 // DeleteQuotas removes the quotas.
-func DeleteQuotas(ctx context.Context, s *connection.Session, all []access.Limits) error {
+func DeleteQuotas(ctx context.Context, s *opsconn.Session, all []access.Limits) error {
 	admin, err := s.Admin(ctx)
 	if err != nil {
 		return err

@@ -16,14 +16,14 @@ import (
 	"gopkg.in/yaml.v3"
 
 	"weir/ops/internal/access/acl"
-	"weir/provision/broker"
+	"weir/provision/fleet/rollout"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/kafkatest"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
-	"weir/provision/rollout"
 )
 
 const journalPrefix = "1767323040.000001 one kafka-server-start.sh[7]: "
@@ -178,7 +178,7 @@ func TestSummarize_RealLog_WithJVM(t *testing.T) {
 	for _, name := range []string{"orders", "secret"} {
 		must(b.Admin.Create(ctx, kafka.Topic{Name: name, Partitions: 1, ReplicationFactor: 1}))
 	}
-	login := broker.Login{User: "shop", Password: access.NewPassword(), Mechanism: access.SCRAM512, Authority: b.CA}
+	login := adminapi.Login{User: "shop", Password: access.NewPassword(), Mechanism: access.SCRAM512, Authority: b.CA}
 	must(b.Admin.ChangeRules(ctx, "User:shop", access.Batch{ACLs: acls}))
 	must(b.Admin.SetPassword(ctx, "shop", access.Password{Mechanism: login.Mechanism, Text: login.Password}))
 	must(rollout.Wait(ctx, time.Minute, func(ctx context.Context) error { return b.Admin.Access().LogIn(ctx, b.Passwords, login) }, nil))

@@ -15,8 +15,8 @@ import (
 	"strings"
 	"time"
 
-	"weir/provision/broker"
 	"weir/provision/kafka/access"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/remote"
 )
 
@@ -41,7 +41,7 @@ type Entry struct {
 func (e Entry) isProbe() bool {
 	return slices.Contains([]string{"DescribeAcls", "DescribeCluster", "DescribeLogDirs", "DescribeProducers", "DescribeTransactions", "ListPartitionReassignments"}, e.api) ||
 		e.api == "DescribeConfigs" && e.Request.Resource == access.Cluster ||
-		e.api == "Metadata" && slices.Contains([]string{broker.NoTopic, "__transaction_state"}, e.Request.Name) ||
+		e.api == "Metadata" && slices.Contains([]string{adminapi.NoTopic, "__transaction_state"}, e.Request.Name) ||
 		e.api == "DeleteTopics" && e.Request.Name == "weir deletion check" // an invalid name, which shows whether deletion is enabled
 }
 

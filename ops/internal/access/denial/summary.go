@@ -11,8 +11,8 @@ import (
 	"weir/ops/internal/access/acl"
 	"weir/provision/inventory"
 	"weir/provision/kafka/access"
-	"weir/provision/kafka/internaltopic"
-	"weir/provision/phrase"
+	"weir/provision/kafka/data/internaltopic"
+	"weir/provision/message/phrase"
 )
 
 // Denial sums up the denied requests of one user for one operation and resource. Its JSON form is stable: fields are only ever added.

@@ -10,11 +10,11 @@ import (
 	"github.com/IBM/sarama"
 
 	"weir/jobs/clientcert"
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
+	"weir/provision/fleet/rollout"
 	"weir/provision/kafka"
-	"weir/provision/rollout"
-	"weir/provision/runlog"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
+	"weir/provision/workstation/runlog"
 )
 
 const (
@@ -26,7 +26,7 @@ const (
 
 // Add records a new certificate that ca has signed, and creates the topic if necessary. The certificate replaces the user's
 // certificates that need renewal, and the one with the serial number renews, which may be empty.
-func Add(ctx context.Context, s *connection.Session, leaf, ca *x509.Certificate, renews string, now time.Time) error {
+func Add(ctx context.Context, s *opsconn.Session, leaf, ca *x509.Certificate, renews string, now time.Time) error {
 	me := runlog.Begin{}.WithCurrentProcess()
 	added := clientcert.Record{
 		User: leaf.Subject.CommonName, Serial: Serial(leaf), NotBefore: leaf.NotBefore, NotAfter: leaf.NotAfter, CA: caID(ca), IssuedBy: me.Who + "@" + me.On,
@@ -59,7 +59,7 @@ func replaced(existing []Certificate, added clientcert.Record, renews string) (a
 	return all
 }
 
-func createTopic(ctx context.Context, s *connection.Session) error {
+func createTopic(ctx context.Context, s *opsconn.Session) error {
 	admin, err := s.Admin(ctx)
 	if err != nil {
 		return err
@@ -76,7 +76,7 @@ func createTopic(ctx context.Context, s *connection.Session) error {
 }
 
 // write produces the records in order. Repeating it is harmless, because the latest record for a key wins.
-func write(ctx context.Context, s *connection.Session, records []clientcert.Record) error {
+func write(ctx context.Context, s *opsconn.Session, records []clientcert.Record) error {
 	client, err := s.Client(ctx)
 	if err != nil {
 		return err

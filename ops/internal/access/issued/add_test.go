@@ -6,11 +6,11 @@ import (
 	"testing"
 	"time"
 
-	"weir/ops/internal/connection"
-	"weir/provision/certificate"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
 	"weir/provision/kafka/access"
 	"weir/provision/kafka/kafkatest"
+	"weir/provision/kafka/security/certificate"
 )
 
 func TestAdd_CreatesTopicAndRecordsRenewals_WithJVM(t *testing.T) {
@@ -21,11 +21,11 @@ func TestAdd_CreatesTopicAndRecordsRenewals_WithJVM(t *testing.T) {
 		}
 	}
 	b, now := kafkatest.StartSecured(t), time.Now()
-	s, err := connection.Open(t.Context(), inventory.Cluster{
+	s, err := opsconn.Open(t.Context(), inventory.Cluster{
 		Machines: []inventory.Machine{{Name: "m1", Address: "127.0.0.1"}},
 		Kafka:    &inventory.Kafka{Version: "4.4.0", Brokers: map[string]int32{"m1": 1}, Port: int(netip.MustParseAddrPort(b.Open).Port())},
 		Users:    []inventory.User{{Name: "shop", Authentication: access.MTLS}},
-	}, connection.Options{})
+	}, opsconn.Options{})
 	must(err)
 	defer s.Close()
 	if all, err := List(t.Context(), s, now); err != nil || len(all) > 0 {

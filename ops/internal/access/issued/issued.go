@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"weir/jobs/clientcert"
-	"weir/ops/internal/connection"
-	"weir/provision/certificate"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
 	"weir/provision/kafka/access"
+	"weir/provision/kafka/security/certificate"
 )
 
 // The values of [Certificate.Status].
@@ -45,7 +45,7 @@ func (c Certificate) Works() bool { return c.Status != Expired && c.Status != Un
 func (c Certificate) Current() bool { return c.ReplacedBy == "" && c.Authentication == access.MTLS }
 
 // List returns the certificates that still work or still need a replacement, sorted by user and expiry.
-func List(ctx context.Context, s *connection.Session, now time.Time) ([]Certificate, error) {
+func List(ctx context.Context, s *opsconn.Session, now time.Time) ([]Certificate, error) {
 	records, err := read(ctx, s)
 	if err != nil {
 		return nil, fmt.Errorf("cannot list the client certificates: %w", err)
@@ -53,13 +53,13 @@ func List(ctx context.Context, s *connection.Session, now time.Time) ([]Certific
 	return evaluate(records, s.Cluster, now), nil
 }
 
-func read(ctx context.Context, s *connection.Session) ([]clientcert.Record, error) {
+func read(ctx context.Context, s *opsconn.Session) ([]clientcert.Record, error) {
 	view, err := s.AnyMetadata(ctx)
 	if _, exists := view.Topics[clientcert.Topic]; err != nil || !exists {
 		return nil, err
 	}
 	if partitions := view.Of(clientcert.Topic); len(partitions) > 0 && view.Registered(partitions[0].Leader) {
-		return connection.Query(ctx, s, view.Brokers[partitions[0].Leader], clientcert.Read)
+		return opsconn.Query(ctx, s, view.Brokers[partitions[0].Leader], clientcert.Read)
 	}
 	return nil, errors.New("topic " + clientcert.Topic + " has no leader")
 }

@@ -8,9 +8,9 @@ import (
 
 	"weir/jobs/clientcert"
 	"weir/ops/internal/ui/table"
-	"weir/provision/certificate"
 	"weir/provision/inventory"
 	"weir/provision/kafka/access"
+	"weir/provision/kafka/security/certificate"
 	"weir/testenv/golden"
 )
 

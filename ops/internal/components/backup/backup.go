@@ -10,10 +10,10 @@ import (
 	"weir/jobs/backup/client"
 	"weir/ops/internal/app"
 	"weir/ops/internal/components/descriptor"
-	"weir/ops/internal/connection"
-	"weir/provision/backup"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
-	"weir/provision/timeout"
+	"weir/provision/job/backup"
+	"weir/provision/remote/timeout"
 )
 
 // Descriptor describes the backups to the commands.
@@ -50,7 +50,7 @@ location of an encrypted backup also needs --key-file.`,
 // requestTimeout limits a request to Kafka. The commands have no overall timeout, because they can transfer terabytes.
 const requestTimeout = 30 * time.Second
 
-func kafkaClient(ctx context.Context, s *connection.Session) (c *client.Client, closePool func(), _ error) {
+func kafkaClient(ctx context.Context, s *opsconn.Session) (c *client.Client, closePool func(), _ error) {
 	if err := s.RequireFeature(app.AdminFeatures); err != nil {
 		return nil, nil, err
 	}

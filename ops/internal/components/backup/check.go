@@ -8,8 +8,8 @@ import (
 
 	"weir/ops/internal/components/descriptor"
 	"weir/ops/internal/inspect/verify/report"
-	"weir/provision/backup"
-	"weir/provision/phrase"
+	"weir/provision/job/backup"
+	"weir/provision/message/phrase"
 )
 
 const (

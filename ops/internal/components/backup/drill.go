@@ -15,8 +15,8 @@ import (
 	"weir/ops/internal/components/backup/drill"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/ui/table"
-	"weir/provision/hint"
-	"weir/provision/phrase"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 )
 
 func (a commands) drillCommand() *cobra.Command {

@@ -15,10 +15,10 @@ import (
 	"weir/ops/internal/app"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
-	"weir/provision/backup"
-	"weir/provision/hint"
+	"weir/provision/job/backup"
+	"weir/provision/message/hint"
 	"weir/provision/remote"
-	"weir/provision/secretref"
+	"weir/provision/workstation/secretref"
 )
 
 func (a commands) keygenCommand() *cobra.Command {

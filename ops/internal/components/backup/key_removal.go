@@ -8,16 +8,16 @@ import (
 
 	"weir/jobs/backup/archive"
 	"weir/jobs/backup/store"
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
-	"weir/provision/hint"
 	"weir/provision/inventory"
-	"weir/provision/phrase"
-	"weir/provision/timeout"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
+	"weir/provision/remote/timeout"
 )
 
 // jobWarnings warns about each backup that the declared keys cannot read.
-func jobWarnings(ctx context.Context, s *connection.Session, declared inventory.Cluster) []string {
+func jobWarnings(ctx context.Context, s *opsconn.Session, declared inventory.Cluster) []string {
 	return keyWarnings(s.Cluster.Backups, declared.Backups, func(b inventory.Backup) error {
 		ctx, cancel := timeout.Limit(ctx, 2*queryTimeout)
 		defer cancel()

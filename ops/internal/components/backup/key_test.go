@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"weir/jobs/backup/store"
-	"weir/provision/backup"
+	"weir/provision/job/backup"
 )
 
 // The deployment code cannot import the service's package, so each computes the id.

@@ -13,7 +13,7 @@ import (
 
 	"weir/jobs/backup/store"
 	"weir/provision/remote"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 //go:embed read.sh

@@ -11,12 +11,12 @@ import (
 
 	"weir/jobs/backup/archive"
 	"weir/jobs/backup/store"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
-	"weir/provision/backup"
-	"weir/provision/hint"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
-	"weir/provision/phrase"
+	"weir/provision/job/backup"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 	"weir/provision/remote"
 )
 
@@ -29,7 +29,7 @@ type opened struct {
 	damaged []error
 	// declared is nil if the backup was given by its location. session is nil if nothing needs the cluster.
 	declared *inventory.Backup
-	session  *connection.Session
+	session  *opsconn.Session
 }
 
 func locationOf(b inventory.Backup) string {
@@ -39,7 +39,7 @@ func locationOf(b inventory.Backup) string {
 	return b.Machine + ":" + b.To
 }
 
-func openStore(ctx context.Context, s *connection.Session, location string, from store.Reader) (o opened, err error) {
+func openStore(ctx context.Context, s *opsconn.Session, location string, from store.Reader) (o opened, err error) {
 	o = opened{Archive: archive.Archive{Store: from}, location: location, session: s}
 	if o.head, o.damaged, err = o.Head(ctx); errors.Is(err, archive.ErrEmpty) {
 		err = fmt.Errorf("%w in %s", err, location)
@@ -48,7 +48,7 @@ func openStore(ctx context.Context, s *connection.Session, location string, from
 }
 
 // openDeclared uses the encryption keys of the service, unless others are given.
-func openDeclared(ctx context.Context, s *connection.Session, b inventory.Backup, keys ...store.Key) (opened, error) {
+func openDeclared(ctx context.Context, s *opsconn.Session, b inventory.Backup, keys ...store.Key) (opened, error) {
 	from, err := declaredStore(ctx, s, b)
 	if err == nil && len(keys) == 0 {
 		keys, err = store.LoadKeys(b.EncryptionKeys, func(id string) ([]byte, error) {
@@ -64,7 +64,7 @@ func openDeclared(ctx context.Context, s *connection.Session, b inventory.Backup
 }
 
 // declaredStore uses the credentials of the service, and also its machine's network if this host cannot reach S3.
-func declaredStore(ctx context.Context, s *connection.Session, b inventory.Backup) (store.Reader, error) {
+func declaredStore(ctx context.Context, s *opsconn.Session, b inventory.Backup) (store.Reader, error) {
 	machine := s.On(b.Machine)
 	if !store.IsURL(b.To) {
 		return machineDir{machine, b.To}, nil
@@ -89,7 +89,7 @@ func (a commands) withBackup(ctx context.Context, args []string, needsCluster bo
 	machine, dir, onMachine := strings.Cut(selected, ":/")
 	onMachine = onMachine && !store.IsURL(selected) && !strings.Contains(machine, "/")
 	byName := !strings.ContainsAny(selected, "/.")
-	var s *connection.Session
+	var s *opsconn.Session
 	if needsCluster || onMachine || byName {
 		if s, err = a.Session(ctx); err != nil {
 			return err
@@ -114,7 +114,7 @@ func (a commands) withBackup(ctx context.Context, args []string, needsCluster bo
 	return do(o)
 }
 
-func openByName(ctx context.Context, s *connection.Session, name string, keys []store.Key) (opened, error) {
+func openByName(ctx context.Context, s *opsconn.Session, name string, keys []store.Key) (opened, error) {
 	var names []string
 	for _, b := range s.Cluster.Backups {
 		names = append(names, b.Name)
@@ -136,7 +136,7 @@ func openByName(ctx context.Context, s *connection.Session, name string, keys []
 	return o, err
 }
 
-func openLocation(ctx context.Context, s *connection.Session, location string, keys []store.Key) (opened, error) {
+func openLocation(ctx context.Context, s *opsconn.Session, location string, keys []store.Key) (opened, error) {
 	from, err := store.Open(location, store.S3Options{})
 	if err != nil {
 		return opened{}, exit.Usage(err)

@@ -17,10 +17,10 @@ import (
 	"weir/ops/internal/date"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/ui/table"
-	"weir/provision/hint"
 	"weir/provision/inventory"
-	"weir/provision/kafka/internaltopic"
-	"weir/provision/phrase"
+	"weir/provision/kafka/data/internaltopic"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 )
 
 func (a commands) restoreCommand() *cobra.Command {

@@ -13,12 +13,12 @@ import (
 
 	"weir/jobs/backup/archive"
 	"weir/jobs/backup/restore"
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
-	"weir/provision/hint"
 	"weir/provision/inventory"
-	"weir/provision/phrase"
-	"weir/provision/timeout"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
+	"weir/provision/remote/timeout"
 )
 
 const (
@@ -51,7 +51,7 @@ type Health struct {
 }
 
 // Query reads the newest checkpoints. It returns nil if the cluster has no backup.
-func Query(ctx context.Context, s *connection.Session) *Status {
+func Query(ctx context.Context, s *opsconn.Session) *Status {
 	if len(s.Cluster.Backups) == 0 {
 		return nil
 	}
@@ -66,7 +66,7 @@ func Query(ctx context.Context, s *connection.Session) *Status {
 	return &all
 }
 
-func query(ctx context.Context, s *connection.Session, b inventory.Backup) Health {
+func query(ctx context.Context, s *opsconn.Session, b inventory.Backup) Health {
 	h := Health{Name: b.Name, Machine: b.Machine, Location: locationOf(b)}
 	reported := callService(ctx, s, b, http.MethodGet, "/healthy")
 	if o, err := openDeclared(ctx, s, b); err != nil {
@@ -121,7 +121,7 @@ func (o opened) stoppedText() string {
 }
 
 // callService returns the body of an unsuccessful response as the error.
-func callService(ctx context.Context, s *connection.Session, b inventory.Backup, method, path string) error {
+func callService(ctx context.Context, s *opsconn.Session, b inventory.Backup, method, path string) error {
 	ctx, cancel := timeout.Limit(ctx, queryTimeout)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, method, "http://"+b.MetricsAddress+path, nil)

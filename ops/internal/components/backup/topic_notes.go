@@ -13,15 +13,15 @@ import (
 	"weir/jobs/backup/archive"
 	"weir/jobs/backup/client"
 	"weir/jobs/backup/restore"
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
-	"weir/provision/hint"
-	"weir/provision/phrase"
-	"weir/provision/timeout"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
+	"weir/provision/remote/timeout"
 )
 
 // topicNotes states how recent each backup of the removed topics is, and which created topics have earlier records in a backup.
-func topicNotes(ctx context.Context, s *connection.Session, removed, created []string) (notes []string) {
+func topicNotes(ctx context.Context, s *opsconn.Session, removed, created []string) (notes []string) {
 	ctx, cancel := timeout.Limit(ctx, 2*queryTimeout)
 	defer cancel()
 	for _, topic := range removed {
@@ -52,7 +52,7 @@ func topicNotes(ctx context.Context, s *connection.Session, removed, created []s
 }
 
 // hasLostRecords reports whether the backup has records of a topic that the cluster does not have.
-func hasLostRecords(ctx context.Context, s *connection.Session, open func() (opened, error), topic string) bool {
+func hasLostRecords(ctx context.Context, s *opsconn.Session, open func() (opened, error), topic string) bool {
 	o, err := open()
 	if err != nil || !slices.ContainsFunc(o.head.Topics, func(t *archive.Topic) bool { return t.Name == topic && t.Bytes > 0 }) {
 		return false
@@ -62,7 +62,7 @@ func hasLostRecords(ctx context.Context, s *connection.Session, open func() (ope
 }
 
 // recencyOf compares the topic's id, because the backup may have an earlier topic with that name, or belong to another cluster.
-func recencyOf(ctx context.Context, s *connection.Session, open func() (opened, error), topic string) string {
+func recencyOf(ctx context.Context, s *opsconn.Session, open func() (opened, error), topic string) string {
 	o, err := open()
 	id := ""
 	if err == nil {
@@ -91,7 +91,7 @@ func recencyOf(ctx context.Context, s *connection.Session, open func() (opened, 
 }
 
 // newerOffsets returns the number of offsets in the cluster that follow the stored ones.
-func newerOffsets(ctx context.Context, s *connection.Session, t *archive.Topic) (n int64, _ error) {
+func newerOffsets(ctx context.Context, s *opsconn.Session, t *archive.Topic) (n int64, _ error) {
 	c, closePool, err := kafkaClient(ctx, s)
 	if err != nil {
 		return 0, err
@@ -104,7 +104,7 @@ func newerOffsets(ctx context.Context, s *connection.Session, t *archive.Topic) 
 	return n, err
 }
 
-func topicID(ctx context.Context, s *connection.Session, name string) (string, error) {
+func topicID(ctx context.Context, s *opsconn.Session, name string) (string, error) {
 	c, closePool, err := kafkaClient(ctx, s)
 	if err != nil {
 		return "", err

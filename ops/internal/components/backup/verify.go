@@ -16,8 +16,8 @@ import (
 	"weir/ops/internal/components/backup/audit"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/ui/table"
-	"weir/provision/hint"
-	"weir/provision/phrase"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 )
 
 func (a commands) verifyCommand() *cobra.Command {

@@ -14,10 +14,10 @@ import (
 	"weir/provision/connect/connector"
 	"weir/provision/connect/deploy"
 	"weir/provision/connect/rest"
-	"weir/provision/hint"
-	"weir/provision/phrase"
-	"weir/provision/rollout"
-	"weir/provision/timeout"
+	"weir/provision/fleet/rollout"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
+	"weir/provision/remote/timeout"
 )
 
 const (

@@ -14,7 +14,7 @@ import (
 	"weir/provision/connect/connector"
 	"weir/provision/connect/rest"
 	"weir/provision/inventory"
-	"weir/provision/parallel"
+	"weir/provision/remote/parallel"
 )
 
 const (

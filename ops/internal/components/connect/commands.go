@@ -9,10 +9,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/opsconn"
 	"weir/provision/connect/rest"
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 	"weir/provision/problem"
 )
 
@@ -32,7 +32,7 @@ func mirrorCommand(application *app.App) *cobra.Command {
 
 // workers is a Connect cluster that has at least one healthy worker.
 type workers struct {
-	session *connection.Session
+	session *opsconn.Session
 	client  *rest.Client
 	view    rest.View
 }
@@ -40,7 +40,7 @@ type workers struct {
 var errNoConnect = hint.Wrap(errors.New("the cluster has no Kafka Connect workers"), "add a connect section and run `ops up` (docs/connect.md)")
 
 func (a commands) withWorkers(ctx context.Context, limit time.Duration, do func(context.Context, workers) error) error {
-	return a.WithSession(ctx, limit, func(ctx context.Context, s *connection.Session) error {
+	return a.WithSession(ctx, limit, func(ctx context.Context, s *opsconn.Session) error {
 		if s.Cluster.Connect == nil {
 			return exit.Usage(errNoConnect)
 		}
@@ -73,7 +73,7 @@ func namesOf(v rest.View) (names []string) {
 }
 
 func (a commands) completeConnector(c *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
-	return a.Complete(c.Context(), func(ctx context.Context, s *connection.Session) ([]string, error) {
+	return a.Complete(c.Context(), func(ctx context.Context, s *opsconn.Session) ([]string, error) {
 		if s.Cluster.Connect == nil {
 			return nil, errNoConnect
 		}

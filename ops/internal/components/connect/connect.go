@@ -10,7 +10,7 @@ import (
 	"github.com/IBM/sarama"
 
 	"weir/ops/internal/components/descriptor"
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/provision/connect"
 	"weir/provision/connect/connector"
 	"weir/provision/connect/mirror"
@@ -41,11 +41,11 @@ are healthy and all tasks are running again.`,
 }
 
 // Client returns a client for the workers. The session's cluster must have them.
-func Client(s *connection.Session) *rest.Client {
+func Client(s *opsconn.Session) *rest.Client {
 	return connect.NewClient(s.Cluster, func(machine string) rest.Machine { return s.On(machine) })
 }
 
-func guard(s *connection.Session) fleet.Restarter { return &connect.Workers{Client: Client(s)} }
+func guard(s *opsconn.Session) fleet.Restarter { return &connect.Workers{Client: Client(s)} }
 
 func next(ctx context.Context, d descriptor.Deployed) (label, text string) {
 	s, err := d.Open(ctx)

@@ -16,8 +16,8 @@ import (
 	"weir/ops/internal/app"
 	"weir/ops/internal/ui/table"
 	"weir/provision/connect/rest"
-	"weir/provision/hint"
-	"weir/provision/properties"
+	"weir/provision/machine/properties"
+	"weir/provision/message/hint"
 )
 
 const notConnected = "is not connected to its database, and keeps retrying"

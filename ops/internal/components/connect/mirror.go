@@ -15,8 +15,8 @@ import (
 	"weir/ops/internal/ui/table"
 	"weir/provision/connect/connector"
 	"weir/provision/connect/mirror"
-	"weir/provision/hint"
-	"weir/provision/parallel"
+	"weir/provision/message/hint"
+	"weir/provision/remote/parallel"
 )
 
 func (a commands) mirrorStatusCommand() *cobra.Command {

@@ -11,12 +11,12 @@ import (
 	"weir/provision/connect/connector"
 	"weir/provision/connect/mirror"
 	"weir/provision/connect/rest"
-	"weir/provision/hint"
+	"weir/provision/fleet/rollout"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
-	"weir/provision/phrase"
-	"weir/provision/rollout"
-	"weir/provision/timeout"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
+	"weir/provision/remote/timeout"
 )
 
 // repair is one topic of a mirror, and the means to change it.

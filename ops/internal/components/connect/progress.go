@@ -14,7 +14,7 @@ import (
 	"weir/provision/connect/lag"
 	"weir/provision/connect/mirror"
 	"weir/provision/connect/rest"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 )
 
 // shownTopics limits the topics in a finding.

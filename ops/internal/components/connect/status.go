@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
 	"weir/provision/connect/rest"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 )
 
 // Status describes the workers and their connectors.
@@ -47,7 +47,7 @@ type Connector struct {
 }
 
 // Query queries the workers. It returns nil if the cluster has no workers.
-func Query(ctx context.Context, s *connection.Session) *Status {
+func Query(ctx context.Context, s *opsconn.Session) *Status {
 	if s.Cluster.Connect == nil {
 		return nil
 	}

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/verify/report"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
 )
 
@@ -34,9 +34,9 @@ const (
 type Checker interface {
 	Cluster() inventory.Cluster
 	// Session returns the connections that all checks share.
-	Session() *connection.Session
+	Session() *opsconn.Session
 	// Connect returns the shared connection to a machine.
-	Connect(ctx context.Context, machine string) (connection.Connection, error)
+	Connect(ctx context.Context, machine string) (opsconn.Connection, error)
 	// Passive reports whether the check runs for ops status or ops doctor. It must then neither write nor wait for
 	// progress, and Settle may poll only once.
 	Passive() bool

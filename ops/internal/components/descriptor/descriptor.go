@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/provision/component"
 	"weir/provision/fleet"
 	"weir/provision/inventory"
@@ -33,9 +33,9 @@ type Component struct {
 	// Commands accept --stack, --cluster and --inventory. The help lists them with the commands for topics.
 	Commands Commands
 	// TopicNotes returns notes about topics that are about to be removed or created.
-	TopicNotes func(ctx context.Context, s *connection.Session, removed, created []string) []string
+	TopicNotes func(ctx context.Context, s *opsconn.Session, removed, created []string) []string
 	// JobWarnings returns warnings about a plan that changes or removes jobs. The session has the applied cluster.
-	JobWarnings func(ctx context.Context, s *connection.Session, declared inventory.Cluster) []string
+	JobWarnings func(ctx context.Context, s *opsconn.Session, declared inventory.Cluster) []string
 }
 
 // Commands holds the constructors of top-level commands, by name.
@@ -56,7 +56,7 @@ type Restart struct {
 type Group struct {
 	Services []string
 	// Guard returns the gates. The session's cluster must have the component.
-	Guard func(*connection.Session) fleet.Restarter
+	Guard func(*opsconn.Session) fleet.Restarter
 }
 
 // Services returns the names of all services in restart order.
@@ -89,7 +89,7 @@ type WebUI struct {
 	Help string
 	// Proxy returns a handler that serves the UI, and the path to open. job is the value of --job. The session's
 	// cluster must have the component.
-	Proxy func(ctx context.Context, s *connection.Session, job string) (h http.Handler, path string, err error)
+	Proxy func(ctx context.Context, s *opsconn.Session, job string) (h http.Handler, path string, err error)
 }
 
 // Jobs describes the jobs that run on a component. Such a job is a calculator if it has a snapshot topic, and
@@ -109,7 +109,7 @@ type Deployed struct {
 	// StackOption selects the stack in a command. It is empty or starts with a space.
 	StackOption string
 	// Open opens a session, which the caller must close.
-	Open func(context.Context) (*connection.Session, error)
+	Open func(context.Context) (*opsconn.Session, error)
 	// Failing reports whether a service is stopped or crash-looping on all of its machines that are reachable.
-	Failing func(ctx context.Context, s *connection.Session, service string) bool
+	Failing func(ctx context.Context, s *opsconn.Session, service string) bool
 }

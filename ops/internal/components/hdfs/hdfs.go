@@ -3,7 +3,7 @@ package hdfs
 
 import (
 	"weir/ops/internal/components/descriptor"
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/provision/fleet"
 	"weir/provision/hdfs"
 	"weir/provision/inventory"
@@ -28,6 +28,6 @@ live and it does not hold the only replica of any block. The NameNode is restart
 	}
 }
 
-func guard(s *connection.Session) fleet.Restarter {
+func guard(s *opsconn.Session) fleet.Restarter {
 	return hdfs.FileSystem{Spec: hdfs.SpecFromInventory(s.Cluster), On: func(machine string) hdfs.Machine { return s.On(machine) }}
 }

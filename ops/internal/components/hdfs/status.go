@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strconv"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
 	"weir/provision/hdfs"
 )
@@ -31,7 +31,7 @@ type DataNode struct {
 }
 
 // Query queries the NameNode. It returns nil if the cluster has no HDFS.
-func Query(ctx context.Context, s *connection.Session) *Status {
+func Query(ctx context.Context, s *opsconn.Session) *Status {
 	if s.Cluster.HDFS == nil {
 		return nil
 	}

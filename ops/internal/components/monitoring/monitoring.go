@@ -9,7 +9,7 @@ import (
 	"weir/ops/internal/components/descriptor"
 	"weir/provision/inventory"
 	"weir/provision/monitoring"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 // section returns the monitoring section of a new stack file, which survives the loss of any one machine.

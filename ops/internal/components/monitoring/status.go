@@ -7,14 +7,14 @@ import (
 	"slices"
 	"strings"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
-	"weir/provision/address"
 	"weir/provision/inventory"
+	"weir/provision/message/phrase"
 	"weir/provision/monitoring"
-	"weir/provision/parallel"
-	"weir/provision/phrase"
 	"weir/provision/remote"
+	"weir/provision/remote/address"
+	"weir/provision/remote/parallel"
 )
 
 // Status describes the firing alerts.
@@ -54,7 +54,7 @@ func servers(c inventory.Cluster) []server {
 
 // Query queries the cluster's Prometheus servers for alerts, and leaves ExporterDown unset. It returns nil if the
 // cluster has no monitoring.
-func Query(ctx context.Context, s *connection.Session) *Status {
+func Query(ctx context.Context, s *opsconn.Session) *Status {
 	return query(ctx, s, servers(s.Cluster))
 }
 
@@ -85,7 +85,7 @@ func query(ctx context.Context, d remote.Dialer, all []server) *Status {
 
 // DaysUntilFull returns the number of days until each broker's first disk is full, by machine. It is empty if the
 // cluster has no Prometheus server or all queries fail.
-func DaysUntilFull(ctx context.Context, s *connection.Session) map[string]float64 {
+func DaysUntilFull(ctx context.Context, s *opsconn.Session) map[string]float64 {
 	forecasts := parallel.Map(servers(s.Cluster), func(one server) map[string]float64 {
 		days, _ := monitoring.UntilFull(ctx, s, one.address) // Query reports an unreachable Prometheus
 		return days

@@ -13,7 +13,7 @@ import (
 	"weir/ops/internal/components/descriptor"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/inventory"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 	"weir/provision/spark"
 )
 

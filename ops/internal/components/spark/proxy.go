@@ -11,8 +11,8 @@ import (
 	"strings"
 	"sync"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
 	"weir/provision/remote"
 	"weir/provision/spark"
@@ -20,7 +20,7 @@ import (
 
 // proxyConsoles returns a proxy for all web UIs, and the path of the master's UI or of a job's driver. These UIs
 // have no authentication, so they listen only on their machine's loopback interface.
-func proxyConsoles(ctx context.Context, s *connection.Session, job string) (http.Handler, string, error) {
+func proxyConsoles(ctx context.Context, s *opsconn.Session, job string) (http.Handler, string, error) {
 	pages := &consoles{cluster: s.Cluster, on: func(machine string) remote.Dialer { return s.On(machine) }}
 	if job == "" {
 		return pages.handler(), "/", nil

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"weir/ops/internal/components/descriptor"
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/provision/fleet"
 	"weir/provision/inventory"
 	"weir/provision/spark"
@@ -55,7 +55,7 @@ workers and jobs. Use --job to go directly to a job's batches, executors and que
 }
 
 func restartGroup(service string) descriptor.Group {
-	return descriptor.Group{Services: []string{service}, Guard: func(s *connection.Session) fleet.Restarter {
+	return descriptor.Group{Services: []string{service}, Guard: func(s *opsconn.Session) fleet.Restarter {
 		workers := spark.Workers{Spec: spark.SpecFromInventory(s.Cluster), Dialer: s.On(s.Cluster.Spark.Master)}
 		return spark.Restarts{Workers: workers, OfMaster: service == spark.MasterService}
 	}}

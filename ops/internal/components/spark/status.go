@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
 	"weir/provision/spark"
 )
@@ -24,7 +24,7 @@ type Status struct {
 }
 
 // Query queries the Spark master. It returns nil if the cluster has no Spark.
-func Query(ctx context.Context, s *connection.Session) *Status {
+func Query(ctx context.Context, s *opsconn.Session) *Status {
 	if s.Cluster.Spark == nil {
 		return nil
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"weir/provision/component"
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 )
 
 // InComponent reports whether the resource is a Cluster resource or belongs to one.

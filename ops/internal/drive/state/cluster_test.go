@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"weir/provision/component"
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 )
 
 // withClusters returns a state with a Cluster resource NAME for each cluster NAME-dev. The name "file" represents the

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/catalog"
 	"weir/provision/component"
+	"weir/provision/component/catalog"
 )
 
 // inputs holds the inputs that have the same meaning in all of weir's resources.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/catalog"
+	"weir/provision/component/catalog"
 )
 
 // Object is a JSON object in a state. Most of its content is passed through unchanged.

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 
-	"weir/provision/certificate"
-	"weir/provision/hint"
 	"weir/provision/inventory"
+	"weir/provision/kafka/security/certificate"
+	"weir/provision/message/hint"
 )
 
 // CARotation is a CA rotation that is in progress.

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"weir/provision/certificate"
 	"weir/provision/inventory"
+	"weir/provision/kafka/security/certificate"
 )
 
 func TestCARotation(t *testing.T) {

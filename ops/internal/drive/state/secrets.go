@@ -6,7 +6,7 @@ import (
 
 	"github.com/pulumi/pulumi/sdk/v3/go/common/resource/sig"
 
-	"weir/provision/properties"
+	"weir/provision/machine/properties"
 )
 
 var (

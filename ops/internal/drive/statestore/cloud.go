@@ -15,7 +15,7 @@ import (
 
 	"weir/ops/internal/drive/cli"
 	"weir/ops/internal/drive/state"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 // cloud is a remote backend that is accessed through the Pulumi CLI: S3, GCS, Azure or Pulumi Cloud.

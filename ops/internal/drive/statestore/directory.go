@@ -19,9 +19,9 @@ import (
 	"weir/ops/internal/drive/cli"
 	"weir/ops/internal/drive/newfile"
 	"weir/ops/internal/drive/state"
-	"weir/provision/hint"
-	"weir/provision/runlog"
-	"weir/provision/timeout"
+	"weir/provision/message/hint"
+	"weir/provision/remote/timeout"
+	"weir/provision/workstation/runlog"
 )
 
 // directory is a Pulumi file backend that uses the project-scoped layout.

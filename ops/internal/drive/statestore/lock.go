@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"weir/ops/internal/drive/cli"
-	"weir/provision/runlog"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
+	"weir/provision/workstation/runlog"
 )
 
 const (

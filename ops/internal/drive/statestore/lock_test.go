@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"weir/ops/internal/drive/cli"
-	"weir/provision/runlog"
+	"weir/provision/workstation/runlog"
 )
 
 // A lock contains the engine's PID, but the process to stop is ops. Stopping only the engine would make the run

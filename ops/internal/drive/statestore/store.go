@@ -13,7 +13,7 @@ import (
 
 	"weir/ops/internal/drive/cli"
 	"weir/ops/internal/drive/state"
-	"weir/provision/runlog"
+	"weir/provision/workstation/runlog"
 )
 
 // Store is a backend that stores one stack's state.

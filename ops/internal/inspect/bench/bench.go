@@ -20,12 +20,12 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 	"github.com/IBM/sarama"
 
-	"weir/ops/internal/connection"
-	"weir/provision/hint"
+	"weir/ops/internal/opsconn"
+	"weir/provision/fleet/rollout"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
-	"weir/provision/rollout"
-	"weir/provision/timeout"
+	"weir/provision/message/hint"
+	"weir/provision/remote/timeout"
 )
 
 // Benchmark modes.
@@ -138,7 +138,7 @@ func recordLatency(h *hdrhistogram.Histogram, d time.Duration) {
 // run is a benchmark in progress.
 type run struct {
 	Options
-	session  *connection.Session
+	session  *opsconn.Session
 	client   sarama.Client
 	topic    string
 	replicas int
@@ -148,7 +148,7 @@ type run struct {
 }
 
 // Run runs a benchmark. It deletes the topic before returning, and returns an error if that fails.
-func Run(ctx context.Context, s *connection.Session, mode string, o Options) (result Result, err error) {
+func Run(ctx context.Context, s *opsconn.Session, mode string, o Options) (result Result, err error) {
 	admin, err := s.Admin(ctx)
 	if err != nil {
 		return Result{}, err

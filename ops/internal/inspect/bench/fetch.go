@@ -10,8 +10,8 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 	"github.com/IBM/sarama"
 
-	"weir/provision/timeout"
-	"weir/provision/wire"
+	"weir/provision/kafka/client/rawrequest"
+	"weir/provision/remote/timeout"
 )
 
 // Fetch request parameters. They match the defaults of Kafka's own consumer.
@@ -91,19 +91,19 @@ func (r *run) fetchFrom(ctx context.Context, p int32, f *fetched) error {
 	if err != nil {
 		return err
 	}
-	b, err := wire.Connect(r.client.Config(), leader.Addr())
+	b, err := rawrequest.Connect(r.client.Config(), leader.Addr())
 	if err != nil {
 		return err
 	}
 	defer b.Close()
 	for f.next < r.ends[p] && ctx.Err() == nil {
 		start, before := time.Now(), f.records
-		block, err := wire.Fetch{Version: fetchVersion, Topic: r.topic, ID: p, Offset: f.next, MaxBytes: fetchBytes, MaxWait: fetchWait}.From(b)
+		block, err := rawrequest.Fetch{Version: fetchVersion, Topic: r.topic, ID: p, Offset: f.next, MaxBytes: fetchBytes, MaxWait: fetchWait}.From(b)
 		took := time.Since(start)
 		if err != nil {
 			return err
 		}
-		f.next, _ = wire.Walk(block, f.next, func(int64, *sarama.RecordBatch, *sarama.Record) bool { f.records++; return true })
+		f.next, _ = rawrequest.Walk(block, f.next, func(int64, *sarama.RecordBatch, *sarama.Record) bool { f.records++; return true })
 		if f.records > before {
 			recordLatency(f.took, took)
 		}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 // send sends all records and waits for their acknowledgements. Each record carries its send time as an offset

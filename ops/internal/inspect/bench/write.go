@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"weir/ops/internal/indent"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 )
 
 // WriteJSON writes a result as one indented JSON object.

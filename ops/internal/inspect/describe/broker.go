@@ -13,16 +13,16 @@ import (
 	"strings"
 	"sync"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/status"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/config"
 	"weir/ops/internal/topics/group"
 	"weir/ops/internal/topics/topic"
 	"weir/ops/internal/ui/table"
-	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
-	"weir/provision/phrase"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 )
 
 // Broker describes one broker. Its JSON form is stable: fields are only ever added.
@@ -50,9 +50,9 @@ type Broker struct {
 }
 
 // FindBroker resolves a broker ID or machine name to a declared broker.
-func FindBroker(s *connection.Session, name string) (id int32, machine string, err error) {
+func FindBroker(s *opsconn.Session, name string) (id int32, machine string, err error) {
 	if s.Cluster.Kafka == nil {
-		return 0, "", connection.ErrNoKafka
+		return 0, "", opsconn.ErrNoKafka
 	}
 	var known []string
 	for _, machine := range slices.Sorted(maps.Keys(s.Cluster.Kafka.Brokers)) {
@@ -74,7 +74,7 @@ func FindBroker(s *connection.Session, name string) (id int32, machine string, e
 }
 
 // InspectBroker collects a broker's details concurrently. Failed queries are recorded in Problems.
-func InspectBroker(ctx context.Context, s *connection.Session, id int32, machine string) (Broker, error) {
+func InspectBroker(ctx context.Context, s *opsconn.Session, id int32, machine string) (Broker, error) {
 	view, err := s.View(ctx)
 	if err != nil {
 		return Broker{}, err
@@ -128,7 +128,7 @@ func (b *Broker) count(view cluster.View) {
 }
 
 // query fetches the broker's log directories and dynamic configs from the broker itself.
-func (b *Broker) query(ctx context.Context, s *connection.Session) {
+func (b *Broker) query(ctx context.Context, s *opsconn.Session) {
 	disks, failed := topic.Sizes(ctx, s, map[int32]string{b.ID: b.Address})
 	if err := failed[b.ID]; err != nil {
 		b.Problems = append(b.Problems, fmt.Sprintf("broker %d did not respond: %v", b.ID, err))

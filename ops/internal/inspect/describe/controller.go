@@ -11,12 +11,12 @@ import (
 	"strconv"
 	"strings"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/status"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
-	"weir/provision/address"
-	"weir/provision/hint"
 	"weir/provision/inventory"
+	"weir/provision/message/hint"
+	"weir/provision/remote/address"
 )
 
 // Controller describes one dedicated controller. Its JSON form is stable: fields are only ever added.
@@ -34,9 +34,9 @@ type Controller struct {
 }
 
 // FindController resolves a controller ID or machine name to the machine of a dedicated controller.
-func FindController(s *connection.Session, name string) (machine string, err error) {
+func FindController(s *opsconn.Session, name string) (machine string, err error) {
 	if s.Cluster.Kafka == nil {
-		return "", connection.ErrNoKafka
+		return "", opsconn.ErrNoKafka
 	}
 	declared := s.Cluster.Kafka.Controllers
 	switch {
@@ -58,7 +58,7 @@ func FindController(s *connection.Session, name string) (machine string, err err
 }
 
 // InspectController describes the dedicated controller on machine, which must have one.
-func InspectController(ctx context.Context, s *connection.Session, machine string) Controller {
+func InspectController(ctx context.Context, s *opsconn.Session, machine string) Controller {
 	return controllerOf(status.Collect(ctx, s), machine, s.Cluster.Kafka.Controllers.Port, s.Cluster.Kafka.Controllers.DataDir)
 }
 

@@ -8,12 +8,12 @@ import (
 	"slices"
 	"strconv"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/status"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/topic"
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 )
 
 // Job describes one job. Its JSON form is stable: fields are only ever added.
@@ -34,7 +34,7 @@ type JobTopic struct {
 }
 
 // InspectJob describes a job and the topics it uses.
-func InspectJob(ctx context.Context, s *connection.Session, name string) (Job, error) {
+func InspectJob(ctx context.Context, s *opsconn.Session, name string) (Job, error) {
 	i := slices.IndexFunc(s.Cluster.Jobs, func(j inventory.Job) bool { return j.Name == name })
 	if i < 0 {
 		return Job{}, errNoJob(name, s.Cluster.Jobs)

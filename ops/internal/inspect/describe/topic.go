@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/group"
 	"weir/ops/internal/topics/topic"
 	"weir/ops/internal/ui/table"
@@ -39,7 +39,7 @@ type Reads struct {
 }
 
 // InspectTopic describes a topic and the jobs and consumer groups that use it.
-func InspectTopic(ctx context.Context, s *connection.Session, name string) (Topic, error) {
+func InspectTopic(ctx context.Context, s *opsconn.Session, name string) (Topic, error) {
 	t := Topic{Jobs: uses(s.Cluster.Jobs, name), Groups: []Reads{}}
 	var groups []group.Description
 	var problems []string

@@ -6,14 +6,14 @@ import (
 	"strings"
 	"testing"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/status"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
 	"weir/provision/kafka/kafkatest"
 	"weir/provision/remote"
 )
 
-func checkCluster(t *testing.T, r *Report, s *connection.Session) {
+func checkCluster(t *testing.T, r *Report, s *opsconn.Session) {
 	k, _ := status.Brokers(t.Context(), s)
 	r.Cluster(t.Context(), s, k)
 }
@@ -33,8 +33,8 @@ func TestCluster_NeverAdvisesStartingHealthyControllers(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			n := kafkatest.NewNetwork(t, c.roles...)
-			noSSH := func(context.Context, remote.Host) (connection.Connection, error) { return nil, os.ErrDeadlineExceeded }
-			s, err := connection.Open(t.Context(), n.Cluster, connection.Options{Direct: n, Connect: noSSH})
+			noSSH := func(context.Context, remote.Host) (opsconn.Connection, error) { return nil, os.ErrDeadlineExceeded }
+			s, err := opsconn.Open(t.Context(), n.Cluster, opsconn.Options{Direct: n, Connect: noSSH})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -51,8 +51,8 @@ func TestCluster_NeverAdvisesStartingHealthyControllers(t *testing.T) {
 
 func TestReport_LostQuorumOverridesOtherAdvice(t *testing.T) {
 	n := kafkatest.NewNetwork(t, kafkatest.Leader, kafkatest.Follower, kafkatest.Follower)
-	noSSH := func(context.Context, remote.Host) (connection.Connection, error) { return nil, os.ErrDeadlineExceeded }
-	s, err := connection.Open(t.Context(), n.Cluster, connection.Options{Direct: n, Connect: noSSH})
+	noSSH := func(context.Context, remote.Host) (opsconn.Connection, error) { return nil, os.ErrDeadlineExceeded }
+	s, err := opsconn.Open(t.Context(), n.Cluster, opsconn.Options{Direct: n, Connect: noSSH})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,8 +70,8 @@ func TestReport_LostQuorumOverridesOtherAdvice(t *testing.T) {
 
 func TestReport_FullDiskOverridesNetworkAdvice(t *testing.T) {
 	n := kafkatest.NewNetwork(t, kafkatest.Follower, kafkatest.Follower, kafkatest.Follower)
-	noSSH := func(context.Context, remote.Host) (connection.Connection, error) { return nil, os.ErrDeadlineExceeded }
-	s, err := connection.Open(t.Context(), n.Cluster, connection.Options{Direct: n, Connect: noSSH})
+	noSSH := func(context.Context, remote.Host) (opsconn.Connection, error) { return nil, os.ErrDeadlineExceeded }
+	s, err := opsconn.Open(t.Context(), n.Cluster, opsconn.Options{Direct: n, Connect: noSSH})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -91,8 +91,8 @@ func TestCluster_NamesMissingBrokers(t *testing.T) {
 	n := kafkatest.NewNetwork(t, kafkatest.Leader, kafkatest.Follower, kafkatest.Follower)
 	n.Cluster.Machines = append(n.Cluster.Machines, inventory.Machine{Name: "m3", Address: "m3.invalid"})
 	n.Cluster.Kafka.Brokers["m3"] = 3
-	noSSH := func(context.Context, remote.Host) (connection.Connection, error) { return nil, os.ErrDeadlineExceeded }
-	s, err := connection.Open(t.Context(), n.Cluster, connection.Options{Direct: n, Connect: noSSH})
+	noSSH := func(context.Context, remote.Host) (opsconn.Connection, error) { return nil, os.ErrDeadlineExceeded }
+	s, err := opsconn.Open(t.Context(), n.Cluster, opsconn.Options{Direct: n, Connect: noSSH})
 	if err != nil {
 		t.Fatal(err)
 	}

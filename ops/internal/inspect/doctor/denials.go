@@ -10,22 +10,22 @@ import (
 
 	"weir/ops/internal/access/acl"
 	"weir/ops/internal/access/denial"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/machines/logs"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
 	"weir/provision/kafka/access"
 	"weir/provision/kafka/loglevel"
-	"weir/provision/parallel"
-	"weir/provision/phrase"
-	"weir/provision/timeout"
+	"weir/provision/message/phrase"
+	"weir/provision/remote/parallel"
+	"weir/provision/remote/timeout"
 )
 
 const denialsSubject = "denials"
 
 // DeniedRequests records advice for the requests that were denied in the last hour, and still would be. They are not
 // problems of the cluster, and any client could otherwise change the exit code.
-func (r *Report) DeniedRequests(ctx context.Context, s *connection.Session, machines []status.Machine) {
+func (r *Report) DeniedRequests(ctx context.Context, s *opsconn.Session, machines []status.Machine) {
 	if k := s.Cluster.Kafka; k == nil || !k.Closed() && len(k.Listeners) == 0 || r.failed("cluster", "brokers", "id") {
 		return
 	}
@@ -49,7 +49,7 @@ func (r *Report) DeniedRequests(ctx context.Context, s *connection.Session, mach
 }
 
 // readDenials reads the journals of the brokers, and of the controllers, which authorize the requests that brokers forward.
-func (r *Report) readDenials(ctx context.Context, s *connection.Session, machines []status.Machine) (entries []denial.Entry, probes int) {
+func (r *Report) readDenials(ctx context.Context, s *opsconn.Session, machines []status.Machine) (entries []denial.Entry, probes int) {
 	journals, errs := parallel.Try(machines, func(m status.Machine) (denial.Log, error) { return denialsOn(ctx, s, m) })
 	for i, log := range journals {
 		name := machines[i].Name
@@ -68,7 +68,7 @@ func (r *Report) readDenials(ctx context.Context, s *connection.Session, machine
 }
 
 // denialsOn returns an error along with the denials if the machine's broker does not log new ones.
-func denialsOn(ctx context.Context, s *connection.Session, m status.Machine) (denial.Log, error) {
+func denialsOn(ctx context.Context, s *opsconn.Session, m status.Machine) (denial.Log, error) {
 	units := slices.Concat(logs.Declared(s.Cluster, m.Name, inventory.KafkaService), logs.Declared(s.Cluster, m.Name, inventory.ControllerService))
 	switch {
 	case len(units) == 0:
@@ -81,7 +81,7 @@ func denialsOn(ctx context.Context, s *connection.Session, m status.Machine) (de
 	if err != nil || !running {
 		return log, err
 	}
-	levels, err := connection.WithBroker(ctx, s, m.Name, loglevel.Node{ID: s.Cluster.Kafka.Brokers[m.Name]}.Running)
+	levels, err := opsconn.WithBroker(ctx, s, m.Name, loglevel.Node{ID: s.Cluster.Kafka.Brokers[m.Name]}.Running)
 	if level := levels[denial.Logger]; slices.Contains([]string{"WARN", "ERROR", "FATAL", "OFF"}, level) {
 		err = fmt.Errorf("%s is at %s; set it to INFO in kafka.logLevels", denial.Logger, level)
 	}

@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/status"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
-	"weir/provision/parallel"
 	"weir/provision/remote"
-	"weir/provision/timeout"
+	"weir/provision/remote/parallel"
+	"weir/provision/remote/timeout"
 )
 
 //go:embed empty_dirs.sh
@@ -19,7 +19,7 @@ var emptyDirsScript string
 
 // EmptyDirs records a problem for each empty log directory of an installed broker that is down, because starting that
 // broker rebuilds its replicas. A wrong mount and a lost quorum have their own fixes, so it skips those.
-func (r *Report) EmptyDirs(ctx context.Context, s *connection.Session, machines []status.Machine) {
+func (r *Report) EmptyDirs(ctx context.Context, s *opsconn.Session, machines []status.Machine) {
 	if r.quorumLost() {
 		return
 	}

@@ -7,7 +7,7 @@ import (
 	"weir/ops/internal/components"
 	"weir/ops/internal/inspect/status"
 	"weir/provision/inventory"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 )
 
 // Java records advice for each service that still runs a JVM that an update has replaced.

@@ -5,11 +5,11 @@ import (
 	"slices"
 	"time"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
-	"weir/provision/kafka/recovery"
+	"weir/provision/kafka/procedure/recovery"
 	"weir/provision/remote"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 // decodeTimeout allows for decoding the metadata logs, which starts a JVM on each machine. That happens only if the
@@ -18,7 +18,7 @@ const decodeTimeout = time.Minute
 
 // LostQuorum reports that a majority of the voters has no metadata, or that a recovery is unfinished. declared is the
 // cluster in the stack file, or the zero value if no update is unfinished.
-func (r *Report) LostQuorum(ctx context.Context, s *connection.Session, declared inventory.Cluster) {
+func (r *Report) LostQuorum(ctx context.Context, s *opsconn.Session, declared inventory.Cluster) {
 	if len(r.wrongMounts) > 0 { // the metadata may be on the missing disk
 		return
 	}

@@ -11,17 +11,17 @@ import (
 	"strings"
 	"time"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/status"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
 	"weir/provision/fleet"
-	"weir/provision/hint"
 	"weir/provision/inventory"
-	"weir/provision/parallel"
-	"weir/provision/phrase"
+	"weir/provision/machine/unit"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 	"weir/provision/remote"
-	"weir/provision/timeout"
-	"weir/provision/unit"
+	"weir/provision/remote/parallel"
+	"weir/provision/remote/timeout"
 )
 
 const (
@@ -67,7 +67,7 @@ func (r *Report) readable(what, path, fix string) {
 
 // Machines checks machines of the session concurrently and records the findings in order. If explain is not nil,
 // it supplies the hint for an unreachable machine.
-func (r *Report) Machines(ctx context.Context, s *connection.Session, machines []inventory.Machine, explain func(ctx context.Context, machine string) string) {
+func (r *Report) Machines(ctx context.Context, s *opsconn.Session, machines []inventory.Machine, explain func(ctx context.Context, machine string) string) {
 	found := parallel.Map(machines, func(m inventory.Machine) (found Report) {
 		ctx, cancel := timeout.Limit(ctx, machineTimeout)
 		defer cancel()
@@ -82,7 +82,7 @@ func (r *Report) Machines(ctx context.Context, s *connection.Session, machines [
 // rootText prints the effective user ID and the name of the init process.
 const rootText = "id -u\ncat /proc/1/comm\n"
 
-func (r *Report) machine(ctx context.Context, s *connection.Session, name string, explain func(context.Context, string) string) {
+func (r *Report) machine(ctx context.Context, s *opsconn.Session, name string, explain func(context.Context, string) string) {
 	if _, err := s.Machine(ctx, name); err != nil {
 		fix, why := "", hint.Message(err)
 		var failed *remote.ConnectError
@@ -120,7 +120,7 @@ func (r *Report) machine(ctx context.Context, s *connection.Session, name string
 }
 
 // Cluster checks that the brokers respond, have the expected cluster ID and have an active controller.
-func (r *Report) Cluster(ctx context.Context, s *connection.Session, k *status.Kafka) {
+func (r *Report) Cluster(ctx context.Context, s *opsconn.Session, k *status.Kafka) {
 	if k == nil {
 		r.add("cluster", "brokers", Skipped, "no brokers are declared", "")
 		return
@@ -128,7 +128,7 @@ func (r *Report) Cluster(ctx context.Context, s *connection.Session, k *status.K
 	ctx, cancel := timeout.Limit(ctx, clusterTimeout)
 	defer cancel()
 	id, err := s.VerifyClusterID(ctx)
-	var wrong *connection.WrongClusterError
+	var wrong *opsconn.WrongClusterError
 	switch {
 	case errors.As(err, &wrong):
 		r.add("cluster", "id", Bad, hint.Message(err), "check that the addresses belong to this cluster; if it was recreated on purpose, record its new id with `ops up`")
@@ -166,7 +166,7 @@ func (r *Report) brokers(k status.Kafka, id string) {
 
 // controllers reports the active controller, or why none was found. It never suggests starting a
 // controller that is running or whose state is unknown.
-func (r *Report) controllers(s *connection.Session, q connection.QuorumStatus) {
+func (r *Report) controllers(s *opsconn.Session, q opsconn.QuorumStatus) {
 	if !s.ExpectsLeader() || r.quorumLost() { // a leader without a majority takes a few seconds to resign
 		return
 	}
@@ -205,7 +205,7 @@ func (r *Report) Disks(found status.Status) {
 }
 
 // CrashLoops records a problem, with its cause, for each service that is in a crash loop.
-func (r *Report) CrashLoops(ctx context.Context, s *connection.Session, machines []status.Machine) {
+func (r *Report) CrashLoops(ctx context.Context, s *opsconn.Session, machines []status.Machine) {
 	for _, m := range machines {
 		for _, v := range m.Services {
 			if !m.Reachable || !v.CrashLooping() || slices.Contains(r.wrongMounts, m.Name) {

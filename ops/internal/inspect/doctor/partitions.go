@@ -6,7 +6,7 @@ import (
 	"weir/ops/internal/inspect/status"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 	"weir/provision/remote"
 )
 

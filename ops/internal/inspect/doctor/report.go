@@ -14,9 +14,9 @@ import (
 	"weir/ops/internal/access/denial"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/ops/internal/ui/table"
-	"weir/provision/hint"
 	"weir/provision/kafka/procedure"
-	"weir/provision/phrase"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 )
 
 // State is the result of a check.

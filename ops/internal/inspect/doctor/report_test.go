@@ -9,15 +9,15 @@ import (
 	"testing"
 	"time"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/status"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
-	"weir/provision/hint"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/kafkatest"
 	"weir/provision/kafka/procedure"
+	"weir/provision/message/hint"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
 	"weir/testenv/golden"
@@ -88,8 +88,8 @@ func TestCrashLoops_IncludesLastError(t *testing.T) {
 	journal := "InvocationID=\nActiveState=active\nSubState=running\nNRestarts=2\n" +
 		"Error=[now] ERROR Exiting Kafka due to fatal exception (kafka.Kafka$)\nError=java.lang.RuntimeException: No readable meta.properties files found.\n\n" +
 		"Started weir-kafka.service - Kafka broker 1.\n[now] INFO starting\n"
-	s, err := connection.Open(t.Context(), inventory.Cluster{Machines: []inventory.Machine{{Name: "a", Address: "a"}}}, connection.Options{
-		Connect: func(_ context.Context, h remote.Host) (connection.Connection, error) {
+	s, err := opsconn.Open(t.Context(), inventory.Cluster{Machines: []inventory.Machine{{Name: "a", Address: "a"}}}, opsconn.Options{
+		Connect: func(_ context.Context, h remote.Host) (opsconn.Connection, error) {
 			return struct {
 				*remotetest.Runner
 				remote.Dialer
@@ -122,10 +122,10 @@ func TestCrashLoops_IncludesLastError(t *testing.T) {
 func TestCluster_ReportsLeaderlessQuorum(t *testing.T) {
 	for name, leader := range map[string]int32{"with a leader": 0, "without a leader": -1} {
 		host, port := kafkatest.BrokerWithQuorumLeader(t, leader)
-		s, err := connection.Open(t.Context(), inventory.Cluster{
+		s, err := opsconn.Open(t.Context(), inventory.Cluster{
 			Machines: []inventory.Machine{{Name: "a", Address: host}},
 			Kafka:    &inventory.Kafka{Version: "4.4.0", Mode: string(kafka.KRaft), Brokers: map[string]int32{"a": 0}, Port: port, Listeners: []inventory.Listener{{Name: kafka.ControllerListener, Port: port}}},
-		}, connection.Options{})
+		}, opsconn.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}

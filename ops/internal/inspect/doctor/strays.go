@@ -4,16 +4,16 @@ import (
 	"context"
 	"slices"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/status"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
-	"weir/provision/kafka/storage"
-	"weir/provision/parallel"
-	"weir/provision/timeout"
+	"weir/provision/kafka/data/storage"
+	"weir/provision/remote/parallel"
+	"weir/provision/remote/timeout"
 )
 
 // Strays records advice for each installed broker that has stray directories, because nothing else frees their space.
-func (r *Report) Strays(ctx context.Context, s *connection.Session, machines []status.Machine) {
+func (r *Report) Strays(ctx context.Context, s *opsconn.Session, machines []status.Machine) {
 	ctx, cancel := timeout.Limit(ctx, machineTimeout)
 	defer cancel()
 	found, errs := parallel.Try(machines, func(m status.Machine) (storage.Strays, error) {

@@ -6,18 +6,18 @@ import (
 	"slices"
 	"time"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/status"
+	"weir/ops/internal/opsconn"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/transaction"
+	"weir/provision/kafka/data/transaction"
 )
 
 // longTransaction is the default transaction.timeout.ms. It is also the grace after a timeout, which coordinators check every 10 s.
 const longTransaction = time.Minute
 
 // Transactions records a problem for each transaction that is hanging or has exceeded its timeout, and advice for other long ones.
-func (r *Report) Transactions(ctx context.Context, s *connection.Session, k *status.Kafka, now time.Time) {
+func (r *Report) Transactions(ctx context.Context, s *opsconn.Session, k *status.Kafka, now time.Time) {
 	if k == nil || !slices.ContainsFunc(k.Brokers, func(b status.Broker) bool { return b.Answers }) || s.RequireFeature(kafka.Transactions) != nil {
 		return // an earlier check has reported unreachable brokers
 	}

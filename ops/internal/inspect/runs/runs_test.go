@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"weir/ops/internal/ui/table"
-	"weir/provision/kafka/receipt"
+	"weir/provision/fleet/rollout"
+	"weir/provision/kafka/procedure/receipt"
 	"weir/provision/machine"
-	"weir/provision/rollout"
-	"weir/provision/runlog"
+	"weir/provision/workstation/runlog"
 	"weir/testenv/golden"
 )
 

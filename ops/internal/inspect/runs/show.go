@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"weir/ops/internal/ui/table"
-	"weir/provision/rollout"
-	"weir/provision/runlog"
+	"weir/provision/fleet/rollout"
+	"weir/provision/workstation/runlog"
 )
 
 // Write writes a run's summary, followed by its entries with their time since the start of the run. If lines is

@@ -9,8 +9,8 @@ import (
 
 	"weir/ops/internal/indent"
 	"weir/ops/internal/ui/table"
-	"weir/provision/phrase"
-	"weir/provision/runlog"
+	"weir/provision/message/phrase"
+	"weir/provision/workstation/runlog"
 )
 
 // timeLayout formats local time to the second, so that it is easy to compare with a clock.

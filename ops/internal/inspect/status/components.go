@@ -8,7 +8,7 @@ import (
 	"weir/ops/internal/components/hdfs"
 	"weir/ops/internal/components/monitoring"
 	"weir/ops/internal/components/spark"
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
 )
@@ -44,7 +44,7 @@ func (c *Components) checkExporter(machines []Machine) {
 }
 
 // daysUntilFull returns the forecast for the brokers' disks, which only monitoring provides.
-func daysUntilFull(ctx context.Context, s *connection.Session) map[string]float64 {
+func daysUntilFull(ctx context.Context, s *opsconn.Session) map[string]float64 {
 	return monitoring.DaysUntilFull(ctx, s)
 }
 
@@ -61,13 +61,13 @@ type componentStatus interface {
 // section gives uniform access to a field of Components.
 type section struct {
 	// collect queries the component and sets the field.
-	collect func(context.Context, *connection.Session)
+	collect func(context.Context, *opsconn.Session)
 	// found is the field's value. It is nil if the cluster does not have the component.
 	found componentStatus
 }
 
-func sectionOf[T componentStatus](field **T, query func(context.Context, *connection.Session) *T) section {
-	one := section{collect: func(ctx context.Context, s *connection.Session) { *field = query(ctx, s) }}
+func sectionOf[T componentStatus](field **T, query func(context.Context, *opsconn.Session) *T) section {
+	one := section{collect: func(ctx context.Context, s *opsconn.Session) { *field = query(ctx, s) }}
 	if *field != nil {
 		one.found = **field
 	}

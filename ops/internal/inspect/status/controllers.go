@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strconv"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
-	"weir/provision/broker"
 	"weir/provision/inventory"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
 )
 
@@ -28,7 +28,7 @@ type Controller struct {
 }
 
 // controllers describes the dedicated controllers. It returns nil in combined mode.
-func controllers(declared *inventory.Controllers, found connection.QuorumStatus) []Controller {
+func controllers(declared *inventory.Controllers, found opsconn.QuorumStatus) []Controller {
 	if declared == nil {
 		return nil
 	}
@@ -53,7 +53,7 @@ func controllers(declared *inventory.Controllers, found connection.QuorumStatus)
 
 // undeclaredVoters describes the voters that are not the inventory's controllers. During a migration from ZooKeeper,
 // the inventory does not determine the voters.
-func undeclaredVoters(c inventory.Cluster, quorum *broker.Quorum) (all []Controller) {
+func undeclaredVoters(c inventory.Cluster, quorum *adminapi.Quorum) (all []Controller) {
 	if quorum == nil || c.ZooKeeper != nil {
 		return nil
 	}
@@ -74,8 +74,8 @@ func undeclaredVoters(c inventory.Cluster, quorum *broker.Quorum) (all []Control
 }
 
 // roleOf returns a controller's role as the leader reports it.
-func roleOf(quorum *broker.Quorum, id int32) (state string, works bool) {
-	isVoter := slices.ContainsFunc(quorum.Voters, func(r broker.QuorumReplica) bool { return r.ID == id })
+func roleOf(quorum *adminapi.Quorum, id int32) (state string, works bool) {
+	isVoter := slices.ContainsFunc(quorum.Voters, func(r adminapi.QuorumReplica) bool { return r.ID == id })
 	switch {
 	case !isVoter:
 		return "not a voter", false
@@ -88,7 +88,7 @@ func roleOf(quorum *broker.Quorum, id int32) (state string, works bool) {
 }
 
 // lagSeconds returns a controller's lag as reported by the leader, for both voters and observers.
-func lagSeconds(quorum *broker.Quorum, id int32) *float64 {
+func lagSeconds(quorum *adminapi.Quorum, id int32) *float64 {
 	if quorum == nil {
 		return nil
 	}

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"sync"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/topic"
 	"weir/ops/internal/ui/table"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 // diskUsage holds each broker's log directory usage by ID, and the days until its disks are full by machine.
@@ -18,7 +18,7 @@ type diskUsage struct {
 }
 
 // queryDiskUsage collects disk usage and omits whatever cannot be queried.
-func queryDiskUsage(ctx context.Context, s *connection.Session) (all diskUsage) {
+func queryDiskUsage(ctx context.Context, s *opsconn.Session) (all diskUsage) {
 	if s.Cluster.Kafka == nil {
 		return all
 	}

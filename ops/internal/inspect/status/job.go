@@ -4,10 +4,10 @@ import (
 	"context"
 	"strings"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/top"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
-	"weir/provision/parallel"
+	"weir/provision/remote/parallel"
 )
 
 // counterPrefix selects the jobs' own metrics and excludes Go runtime metrics.
@@ -20,17 +20,17 @@ type Job struct {
 	Machine string  `json:"machine"`
 	Service Service `json:"service"`
 	// Metrics holds the job's own metrics by name, each summed over its labels.
-	Metrics connection.Metrics `json:"metrics,omitempty"`
+	Metrics opsconn.Metrics `json:"metrics,omitempty"`
 	// Page is the URL at which other hosts can reach a calculator's web page.
 	Page  string `json:"page,omitempty"`
 	Error string `json:"error,omitempty"`
 }
 
-func collectJobs(ctx context.Context, s *connection.Session) []Job {
+func collectJobs(ctx context.Context, s *opsconn.Session) []Job {
 	return parallel.Map(s.Cluster.Jobs, func(declared inventory.Job) Job { return collectJob(ctx, s, declared) })
 }
 
-func collectJob(ctx context.Context, s *connection.Session, declared inventory.Job) Job {
+func collectJob(ctx context.Context, s *opsconn.Session, declared inventory.Job) Job {
 	job := Job{
 		Name: declared.Name, Kind: declared.Kind, Machine: declared.Machine,
 		Service: Service{Component: declared.Name, Unit: declared.Unit},
@@ -43,7 +43,7 @@ func collectJob(ctx context.Context, s *connection.Session, declared inventory.J
 		job.Error = err.Error()
 		return job
 	}
-	job.Metrics = connection.Metrics{}
+	job.Metrics = opsconn.Metrics{}
 	for name, value := range metrics {
 		if strings.HasPrefix(name, counterPrefix) {
 			job.Metrics[name] = value
@@ -54,7 +54,7 @@ func collectJob(ctx context.Context, s *connection.Session, declared inventory.J
 }
 
 // findPage probes the web page from the job's own machine, because a firewall may block all other hosts.
-func (j *Job) findPage(ctx context.Context, s *connection.Session, declared *inventory.Page) {
+func (j *Job) findPage(ctx context.Context, s *opsconn.Session, declared *inventory.Page) {
 	if declared == nil {
 		return
 	}

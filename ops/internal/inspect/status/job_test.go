@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
@@ -23,7 +23,7 @@ func TestCollectJob_ProbesWebPage(t *testing.T) {
 	}))
 	defer server.Close()
 	c, address := article(), server.Listener.Addr().String()
-	s, err := connection.Open(t.Context(), c, connection.Options{Connect: func(_ context.Context, h remote.Host) (connection.Connection, error) {
+	s, err := opsconn.Open(t.Context(), c, opsconn.Options{Connect: func(_ context.Context, h remote.Host) (opsconn.Connection, error) {
 		return struct {
 			*remotetest.Runner
 			remote.Dialer

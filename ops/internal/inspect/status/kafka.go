@@ -9,14 +9,14 @@ import (
 	"strings"
 	"time"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/provision/kafka"
+	"weir/provision/kafka/client/registry"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/demotion"
-	"weir/provision/kafka/migration"
-	"weir/provision/kafka/registry"
-	"weir/provision/parallel"
-	"weir/provision/timeout"
+	"weir/provision/kafka/procedure/demotion"
+	"weir/provision/kafka/procedure/migration"
+	"weir/provision/remote/parallel"
+	"weir/provision/remote/timeout"
 )
 
 // brokerTimeout bounds a query to one broker: connecting, API version negotiation and one request. A healthy
@@ -51,11 +51,11 @@ type Kafka struct {
 	// Demotions lists the brokers that are in maintenance or are being rebuilt.
 	Demotions []demotion.State `json:"demotions,omitempty"`
 
-	quorum connection.QuorumStatus
+	quorum opsconn.QuorumStatus
 }
 
 // Quorum returns the result of the search for the active controller. It is empty in ZooKeeper mode.
-func (k Kafka) Quorum() connection.QuorumStatus { return k.quorum }
+func (k Kafka) Quorum() opsconn.QuorumStatus { return k.quorum }
 
 // Broker is the status of one declared broker.
 type Broker struct {
@@ -109,7 +109,7 @@ func (k Kafka) Unresponsive(id int32) bool {
 // Brokers queries all declared brokers concurrently. It returns a nil *Kafka if no Kafka is declared. The
 // topics come from the controller's response if there is one, and otherwise from the first broker that
 // responded.
-func Brokers(ctx context.Context, s *connection.Session) (*Kafka, []Topic) {
+func Brokers(ctx context.Context, s *opsconn.Session) (*Kafka, []Topic) {
 	if s.Cluster.Kafka == nil {
 		return nil, []Topic{}
 	}
@@ -121,7 +121,7 @@ func Brokers(ctx context.Context, s *connection.Session) (*Kafka, []Topic) {
 		}
 	}
 	slices.SortFunc(brokers, func(a, b Broker) int { return cmp.Compare(a.ID, b.ID) })
-	searched := make(chan connection.QuorumStatus, 1)
+	searched := make(chan opsconn.QuorumStatus, 1)
 	go func() { searched <- s.Quorum(ctx) }()
 	responses, errs := parallel.Try(brokers, func(b Broker) (cluster.View, error) {
 		ctx, cancel := timeout.Limit(ctx, brokerTimeout)
@@ -158,7 +158,7 @@ func Brokers(ctx context.Context, s *connection.Session) (*Kafka, []Topic) {
 // resolveController corrects the controller ID if the brokers disagree, as they do after an interrupted
 // migration: once a KRaft controller is active, brokers in ZooKeeper mode report an arbitrary broker as the
 // controller.
-func (k *Kafka) resolveController(ctx context.Context, s *connection.Session) {
+func (k *Kafka) resolveController(ctx context.Context, s *opsconn.Session) {
 	differ := func(b Broker) bool { return b.Answers && b.Controller != k.Controller }
 	if s.Cluster.ZooKeeper == nil || s.IsKRaft() || !slices.ContainsFunc(k.Brokers, differ) {
 		return
@@ -177,7 +177,7 @@ func (k *Kafka) resolveController(ctx context.Context, s *connection.Session) {
 }
 
 // freshest returns the freshest metadata.
-func freshest(brokers []Broker, responses []cluster.View, quorum connection.QuorumStatus) cluster.View {
+func freshest(brokers []Broker, responses []cluster.View, quorum opsconn.QuorumStatus) cluster.View {
 	if i := freshestBroker(brokers, quorum); i >= 0 {
 		return responses[i]
 	}
@@ -186,7 +186,7 @@ func freshest(brokers []Broker, responses []cluster.View, quorum connection.Quor
 
 // freshestBroker returns the index of the controller, otherwise of a broker that is in contact with the controller, otherwise
 // of the first broker that has responded. It returns -1 if none has.
-func freshestBroker(brokers []Broker, quorum connection.QuorumStatus) int {
+func freshestBroker(brokers []Broker, quorum opsconn.QuorumStatus) int {
 	for _, fresh := range []func(Broker) bool{
 		func(b Broker) bool { return b.Controller == b.ID }, func(b Broker) bool { return quorum.Current(b.ID) }, func(Broker) bool { return true },
 	} {
@@ -198,7 +198,7 @@ func freshestBroker(brokers []Broker, quorum connection.QuorumStatus) int {
 }
 
 // kafkaOf compares the declared brokers with the freshest of their responses, which it also returns.
-func kafkaOf(version string, brokers []Broker, responses []cluster.View, quorum connection.QuorumStatus) (*Kafka, cluster.View) {
+func kafkaOf(version string, brokers []Broker, responses []cluster.View, quorum opsconn.QuorumStatus) (*Kafka, cluster.View) {
 	for i := range brokers {
 		if b := &brokers[i]; b.Answers {
 			b.ClusterID, b.Controller = responses[i].ClusterID, responses[i].Controller

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
@@ -26,10 +26,10 @@ func TestBrokers_ReportsLeaderlessQuorum(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			host, port := kafkatest.BrokerWithQuorumLeader(t, c.leader)
-			s, err := connection.Open(t.Context(), inventory.Cluster{
+			s, err := opsconn.Open(t.Context(), inventory.Cluster{
 				Machines: []inventory.Machine{{Name: "a", Address: host}},
 				Kafka:    &inventory.Kafka{Version: "4.4.0", Mode: string(c.mode), Brokers: map[string]int32{"a": 0}, Port: port, Listeners: []inventory.Listener{{Name: kafka.ControllerListener, Port: port}}},
-			}, connection.Options{})
+			}, opsconn.Options{})
 			if err != nil {
 				t.Fatal(err)
 			}

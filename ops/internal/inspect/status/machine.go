@@ -6,12 +6,12 @@ import (
 	"strings"
 	"time"
 
-	"weir/ops/internal/connection"
-	"weir/provision/catalog"
+	"weir/ops/internal/opsconn"
+	"weir/provision/component/catalog"
 	"weir/provision/inventory"
-	"weir/provision/mount"
-	"weir/provision/parallel"
-	"weir/provision/unit"
+	"weir/provision/machine/mount"
+	"weir/provision/machine/unit"
+	"weir/provision/remote/parallel"
 )
 
 // Machine is the status of one machine and the services declared on it.
@@ -149,13 +149,13 @@ func (s Service) State() string {
 }
 
 // Machines probes all machines concurrently and returns their status in inventory order.
-func Machines(ctx context.Context, s *connection.Session) []Machine {
+func Machines(ctx context.Context, s *opsconn.Session) []Machine {
 	return parallel.Map(s.Cluster.Machines, func(m inventory.Machine) Machine { return Probe(ctx, s, m, nil) })
 }
 
 // Failing probes the machines that have a service, and reports whether it is stopped or crash-looping on every
 // reachable one.
-func Failing(ctx context.Context, s *connection.Session, service string) bool {
+func Failing(ctx context.Context, s *opsconn.Session, service string) bool {
 	machines := slices.DeleteFunc(slices.Clone(s.Cluster.Machines), func(m inventory.Machine) bool {
 		return !slices.ContainsFunc(catalog.Services(s.Cluster, m.Name), func(v inventory.Service) bool { return v.Name == service })
 	})

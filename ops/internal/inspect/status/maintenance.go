@@ -7,15 +7,15 @@ import (
 	"slices"
 	"time"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/demotion"
+	"weir/provision/kafka/procedure/demotion"
 )
 
 // readDemotions queries the broker that supplied the view. It finds none if the query fails.
-func (k *Kafka) readDemotions(ctx context.Context, s *connection.Session, view cluster.View) {
+func (k *Kafka) readDemotions(ctx context.Context, s *opsconn.Session, view cluster.View) {
 	if i := freshestBroker(k.Brokers, k.quorum); i >= 0 && s.RequireFeature(kafka.DemoteBroker.Needs) == nil {
 		view, _ = s.Read(ctx, view, cluster.Demotions, map[int32]string{k.Brokers[i].ID: k.Brokers[i].Address})
 		k.Demotions = demotion.States(view)

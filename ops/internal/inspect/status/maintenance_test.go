@@ -8,8 +8,8 @@ import (
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/demotion"
 	"weir/provision/kafka/procedure"
+	"weir/provision/kafka/procedure/demotion"
 )
 
 func TestWriteTable_Maintenance(t *testing.T) {

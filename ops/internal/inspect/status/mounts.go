@@ -3,7 +3,7 @@ package status
 import (
 	"slices"
 
-	"weir/provision/mount"
+	"weir/provision/machine/mount"
 )
 
 // WrongMount is a data directory that is not on the disk that held its data.

@@ -11,9 +11,9 @@ import (
 
 	"weir/provision/inventory"
 	"weir/provision/machine"
-	"weir/provision/mount"
-	"weir/provision/reply"
-	"weir/provision/unit"
+	"weir/provision/machine/mount"
+	"weir/provision/machine/unit"
+	"weir/provision/remote/reply"
 )
 
 // parse parses the probe script's output into m. The output is untrusted, so it ignores units and paths that were not

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"weir/provision/reply"
+	"weir/provision/remote/reply"
 )
 
 var testProbe = probe{

@@ -7,14 +7,14 @@ import (
 	"strings"
 	"time"
 
-	"weir/ops/internal/connection"
-	"weir/provision/catalog"
+	"weir/ops/internal/opsconn"
+	"weir/provision/component/catalog"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
-	"weir/provision/mount"
+	"weir/provision/machine/mount"
 	"weir/provision/remote"
-	"weir/provision/reply"
-	"weir/provision/timeout"
+	"weir/provision/remote/reply"
+	"weir/provision/remote/timeout"
 )
 
 const (
@@ -26,7 +26,7 @@ const (
 
 // Probe observes a machine with one read-only script. responded, if set, is called for each line of output, so also for a
 // machine that is too slow to finish.
-func Probe(ctx context.Context, s *connection.Session, m inventory.Machine, responded func()) Machine {
+func Probe(ctx context.Context, s *opsconn.Session, m inventory.Machine, responded func()) Machine {
 	ctx, cancel := timeout.Limit(ctx, MachineTimeout)
 	defer cancel()
 	q := probeFor(s.Cluster, m.Name)
@@ -41,7 +41,7 @@ func Probe(ctx context.Context, s *connection.Session, m inventory.Machine, resp
 	return found
 }
 
-func (q probe) run(ctx context.Context, s *connection.Session, machine string, responded func()) (*reply.Recorder, error) {
+func (q probe) run(ctx context.Context, s *opsconn.Session, machine string, responded func()) (*reply.Recorder, error) {
 	conn, err := s.Machine(ctx, machine) // connect first, so that the handshake does not distort the clock measurement
 	if err != nil {
 		return nil, err

@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"weir/ops/internal/components/monitoring"
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
-	"weir/provision/broker"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/kafkatest"
 	"weir/provision/remote"
@@ -33,8 +33,8 @@ func TestBrokers_ControllerCutOff(t *testing.T) {
 			t.Parallel()
 			n := kafkatest.NewNetwork(t, c.roles...)
 			n.Cluster.Kafka.Controllers = &inventory.Controllers{Members: n.Cluster.Kafka.Brokers, Port: kafka.DefaultControllerPort}
-			noSSH := func(context.Context, remote.Host) (connection.Connection, error) { return nil, os.ErrDeadlineExceeded }
-			s, err := connection.Open(t.Context(), n.Cluster, connection.Options{Direct: n, Connect: noSSH})
+			noSSH := func(context.Context, remote.Host) (opsconn.Connection, error) { return nil, os.ErrDeadlineExceeded }
+			s, err := opsconn.Open(t.Context(), n.Cluster, opsconn.Options{Direct: n, Connect: noSSH})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -91,7 +91,7 @@ func TestStatus_ListsVotersOfUnfinishedChange(t *testing.T) {
 		Machines: []inventory.Machine{{Name: "m1", Address: "10.0.0.1"}},
 		Kafka:    &inventory.Kafka{Brokers: map[string]int32{"m1": 1}},
 	}
-	quorum := &broker.Quorum{Leader: 3001, Voters: []broker.QuorumReplica{{ID: 1}, {ID: 3001, Address: "10.0.0.1:9093"}, {ID: 3007, Address: "10.0.0.7:9093"}}}
+	quorum := &adminapi.Quorum{Leader: 3001, Voters: []adminapi.QuorumReplica{{ID: 1}, {ID: 3001, Address: "10.0.0.1:9093"}, {ID: 3007, Address: "10.0.0.7:9093"}}}
 	var out strings.Builder
 	if err := WriteTable(&out, Status{Kafka: &Kafka{UndeclaredVoters: undeclaredVoters(c, quorum)}}, table.Style{}); err != nil {
 		t.Fatal(err)

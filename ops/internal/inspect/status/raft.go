@@ -6,16 +6,16 @@ import (
 	"slices"
 	"time"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
-	"weir/provision/certificate"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
-	"weir/provision/parallel"
-	"weir/provision/raftcert"
+	"weir/provision/kafka/security/certificate"
+	"weir/provision/kafka/security/raftcert"
 	"weir/provision/remote"
-	"weir/provision/reply"
-	"weir/provision/timeout"
+	"weir/provision/remote/parallel"
+	"weir/provision/remote/reply"
+	"weir/provision/remote/timeout"
 )
 
 // RaftCertificate describes the certificate that the Raft client of a running node loaded at startup.
@@ -39,7 +39,7 @@ func (c RaftCertificate) Report() raftcert.Report { return c.report }
 
 // RaftCertificates inspects all running nodes whose controller listener uses TLS, in the order of the inventory. The
 // second result is empty without TLS, and otherwise holds an error or nil for each machine.
-func RaftCertificates(ctx context.Context, s *connection.Session) ([]RaftCertificate, []error) {
+func RaftCertificates(ctx context.Context, s *opsconn.Session) ([]RaftCertificate, []error) {
 	k := s.Cluster.Kafka
 	encrypted := func(l inventory.Listener) bool {
 		return l.Name == kafka.ControllerListener && kafka.Listener(l).Encrypted()
@@ -51,7 +51,7 @@ func RaftCertificates(ctx context.Context, s *connection.Session) ([]RaftCertifi
 	return slices.Concat(found...), errs
 }
 
-func raftCertificatesOn(ctx context.Context, s *connection.Session, machine string) (all []RaftCertificate, err error) {
+func raftCertificatesOn(ctx context.Context, s *opsconn.Session, machine string) (all []RaftCertificate, err error) {
 	nodes := raftNodes(s.Cluster.Kafka, machine)
 	lines, err := inspectNodes(ctx, s.On(machine), nodes, "inspect Raft certificates", raftcert.Script(nodes))
 	reports := raftcert.Parse(lines)

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"weir/ops/internal/ui/table"
-	"weir/provision/raftcert"
+	"weir/provision/kafka/security/raftcert"
 )
 
 func TestRaftBlock_UnknownTrustStore(t *testing.T) {

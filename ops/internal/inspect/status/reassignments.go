@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"slices"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/topic"
 	"weir/ops/internal/ui/table"
-	"weir/provision/broker"
 	"weir/provision/kafka"
+	"weir/provision/kafka/client/adminapi"
 )
 
 // maxReassignmentRows limits the table; the JSON output lists all reassignments.
@@ -32,7 +32,7 @@ type Reassignment struct {
 
 // listReassignments queries the controller only if a partition is under-replicated, as it is while a new replica catches
 // up. It returns nothing if the query fails, because an unavailable controller is reported elsewhere.
-func listReassignments(ctx context.Context, s *connection.Session, k *Kafka, topics []Topic) []broker.Reassignment {
+func listReassignments(ctx context.Context, s *opsconn.Session, k *Kafka, topics []Topic) []adminapi.Reassignment {
 	if k == nil || k.Controller < 0 || s.RequireFeature(kafka.ReplicaMoves) != nil || !slices.ContainsFunc(topics, func(t Topic) bool { return t.UnderReplicated > 0 }) {
 		return nil
 	}
@@ -41,7 +41,7 @@ func listReassignments(ctx context.Context, s *connection.Session, k *Kafka, top
 }
 
 // reassignmentsOf adds sizes and broker states to the controller's list.
-func reassignmentsOf(listed []broker.Reassignment, k *Kafka, disks map[int32]topic.Disk) (all []Reassignment) {
+func reassignmentsOf(listed []adminapi.Reassignment, k *Kafka, disks map[int32]topic.Disk) (all []Reassignment) {
 	for _, one := range listed {
 		r := Reassignment{Topic: one.Topic, Partition: one.Partition, From: one.Original(), To: one.Target()}
 		partition, size := topic.Partition{Topic: one.Topic, ID: one.Partition}, int64(0)

@@ -6,7 +6,7 @@ import (
 
 	"weir/ops/internal/topics/topic"
 	"weir/ops/internal/ui/table"
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 )
 
 func TestReassignments_ShowLagAndDeadTargets(t *testing.T) {
@@ -14,7 +14,7 @@ func TestReassignments_ShowLagAndDeadTargets(t *testing.T) {
 		return topic.Disk{Partitions: map[topic.Partition]topic.Replica{{Topic: "t"}: {Bytes: bytes}}}
 	}
 	s := Status{Kafka: &Kafka{Brokers: []Broker{{ID: 1, Registered: true}, {ID: 2, Registered: true}, {ID: 3}}}}
-	s.Reassignments = reassignmentsOf([]broker.Reassignment{
+	s.Reassignments = reassignmentsOf([]adminapi.Reassignment{
 		{Topic: "t", Replicas: []int32{2, 1}, Adding: []int32{2}, Removing: []int32{1}},
 		{Topic: "t", Partition: 1, Replicas: []int32{1, 3}, Adding: []int32{3}},
 	}, s.Kafka, map[int32]topic.Disk{1: disk(100), 2: disk(30)})

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"weir/provision/inventory"
-	"weir/provision/mount"
+	"weir/provision/machine/mount"
 )
 
 // ReserveOf returns the declared reserve of a machine's broker and dedicated controller.

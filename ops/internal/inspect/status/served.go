@@ -5,10 +5,10 @@ import (
 	"context"
 	"slices"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
-	"weir/provision/parallel"
-	"weir/provision/servedcert"
+	"weir/provision/kafka/security/servedcert"
+	"weir/provision/remote/parallel"
 )
 
 // TLSListener is a TLS listener on a machine.
@@ -19,7 +19,7 @@ type TLSListener struct {
 
 // TLSListeners connects to every TLS listener of the running nodes, in the order of the inventory. allStores is as for
 // [servedcert.Script]. The second result has an entry for each machine, which is nil if it was inspected.
-func TLSListeners(ctx context.Context, s *connection.Session, allStores bool) ([]TLSListener, []error) {
+func TLSListeners(ctx context.Context, s *opsconn.Session, allStores bool) ([]TLSListener, []error) {
 	if k := s.Cluster.Kafka; k == nil || !k.UsesTLS() {
 		return nil, nil
 	}

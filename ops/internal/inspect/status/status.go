@@ -6,12 +6,12 @@ import (
 	"sync"
 	"time"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/drive/state"
 	"weir/ops/internal/inspect/verify/report"
-	"weir/provision/broker"
+	"weir/ops/internal/opsconn"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/procedure"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 // collectTimeout bounds Collect. It is short because a user is waiting, yet twice as long as it takes to detect
@@ -63,13 +63,13 @@ type Status struct {
 
 // Collect queries all components concurrently. It returns within eight seconds or when ctx is done, even if
 // some components do not respond.
-func Collect(ctx context.Context, s *connection.Session) Status {
+func Collect(ctx context.Context, s *opsconn.Session) Status {
 	return CollectWith(ctx, s, Machines, Brokers)
 }
 
 // CollectWith is like Collect, with replacements for [Machines] and [Brokers].
-func CollectWith(ctx context.Context, s *connection.Session,
-	machines func(context.Context, *connection.Session) []Machine, brokers func(context.Context, *connection.Session) (*Kafka, []Topic),
+func CollectWith(ctx context.Context, s *opsconn.Session,
+	machines func(context.Context, *opsconn.Session) []Machine, brokers func(context.Context, *opsconn.Session) (*Kafka, []Topic),
 ) Status {
 	ctx, cancel := timeout.Limit(ctx, collectTimeout)
 	defer cancel()
@@ -78,7 +78,7 @@ func CollectWith(ctx context.Context, s *connection.Session,
 	var wg sync.WaitGroup
 	wg.Go(func() { st.Machines = machines(ctx, s) })
 	wg.Go(func() { st.ZooKeeper = Ensemble(ctx, s) })
-	var reassignments []broker.Reassignment
+	var reassignments []adminapi.Reassignment
 	wg.Go(func() {
 		st.Kafka, st.Topics = brokers(ctx, s)
 		wg.Go(func() { st.restoring = listRestores(ctx, s, st.Kafka, st.Topics) })

@@ -13,9 +13,9 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/indent"
 	"weir/ops/internal/inspect/verify/report"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/topic"
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
@@ -56,7 +56,7 @@ func TestProbeScript_CoversDeclaredServices(t *testing.T) {
 
 func TestMachines_ToleratesUnreachableMachines(t *testing.T) {
 	c := article()
-	s, err := connection.Open(t.Context(), c, connection.Options{Connect: func(_ context.Context, h remote.Host) (connection.Connection, error) {
+	s, err := opsconn.Open(t.Context(), c, opsconn.Options{Connect: func(_ context.Context, h remote.Host) (opsconn.Connection, error) {
 		r := remotetest.New(h.Name)
 		switch h.Name {
 		case "node1":
@@ -114,7 +114,7 @@ func kafkaWithoutBroker2() *Kafka {
 		{ID: 2, Machine: "node3", Address: "192.168.1.3:9092", Controller: -1, Error: "connection refused"},
 	}
 	brokers[0].Answers, brokers[1].Answers = true, true
-	k, _ := kafkaOf("3.9.2", brokers, []cluster.View{metadata(), metadata(), {}}, connection.QuorumStatus{})
+	k, _ := kafkaOf("3.9.2", brokers, []cluster.View{metadata(), metadata(), {}}, opsconn.QuorumStatus{})
 	return k
 }
 
@@ -139,7 +139,7 @@ func TestKafkaOf_ComparesRegisteredWithDeclared(t *testing.T) {
 
 func TestKafkaOf_NoBrokerResponds(t *testing.T) {
 	brokers := []Broker{{ID: 0, Machine: "node1", Error: "refused"}}
-	k, view := kafkaOf("3.9.2", brokers, []cluster.View{{}}, connection.QuorumStatus{})
+	k, view := kafkaOf("3.9.2", brokers, []cluster.View{{}}, opsconn.QuorumStatus{})
 	if k.Err() == nil {
 		t.Error("no broker answered, and there is no error")
 	}
@@ -206,7 +206,7 @@ func sample() Status {
 	s.Jobs = []Job{
 		{Name: "producer", Kind: "producer", Machine: "node2",
 			Service: Service{Component: "producer", Unit: "weir-producer.service", Known: true, Load: "loaded", Active: "active", Sub: "running", PID: 9, SinceSeconds: 7300},
-			Metrics: connection.Metrics{"weir_producer_messages_acknowledged_total": 1234567, "weir_producer_last_acknowledgement_timestamp_seconds": 1.7e9}},
+			Metrics: opsconn.Metrics{"weir_producer_messages_acknowledged_total": 1234567, "weir_producer_last_acknowledgement_timestamp_seconds": 1.7e9}},
 		{Name: "popularity", Kind: "popularity", Machine: "node3", Service: Service{Component: "popularity", Unit: "weir-popularity.service"}, Error: "no route to host"},
 	}
 	s.Away = s.unavailable()

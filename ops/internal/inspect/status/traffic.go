@@ -8,11 +8,11 @@ import (
 	"slices"
 	"time"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/traffic"
 	"weir/ops/internal/ui/table"
 	"weir/provision/kafka"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 const (
@@ -50,7 +50,7 @@ type TopicTraffic struct {
 
 // SampleTraffic starts a sample in the background. The returned function must be called; it waits for the sample, and
 // returns nil if that failed or is overdue.
-func SampleTraffic(ctx context.Context, s *connection.Session, duration time.Duration) func() *Traffic {
+func SampleTraffic(ctx context.Context, s *opsconn.Session, duration time.Duration) func() *Traffic {
 	if s.RequireFeature(kafka.AdminProtocol) != nil {
 		return func() *Traffic { return nil }
 	}

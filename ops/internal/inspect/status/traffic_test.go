@@ -7,13 +7,13 @@ import (
 
 	"weir/ops/internal/topics/traffic"
 	"weir/ops/internal/ui/table"
+	"weir/provision/kafka/client/rawrequest"
 	"weir/provision/kafka/cluster"
-	"weir/provision/wire"
 )
 
 // Broker 1 leads seven topics, broker 2 did not respond, and broker 3 leads nothing.
 func TestTraffic_ShowsBrokersAndBusiestTopics(t *testing.T) {
-	sample := traffic.Sample{Duration: TrafficSample, Rates: map[wire.Partition]traffic.Rate{}}
+	sample := traffic.Sample{Duration: TrafficSample, Rates: map[rawrequest.Partition]traffic.Rate{}}
 	sample.View = cluster.View{Brokers: map[int32]string{1: "", 2: "", 3: ""}, Partitions: []cluster.Partition{{Topic: "unknown", Leader: 2}}}
 	for i := range 7 {
 		p := cluster.Partition{Topic: fmt.Sprint("t", i), Leader: 1}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"weir/provision/unit"
+	"weir/provision/machine/unit"
 )
 
 // unavailable lists unreachable machines, units that are not running, and ZooKeeper members, brokers, topics

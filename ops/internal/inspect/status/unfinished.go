@@ -6,18 +6,18 @@ import (
 	"io"
 	"slices"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
-	"weir/provision/broker"
 	"weir/provision/inventory"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/procedure"
-	"weir/provision/parallel"
+	"weir/provision/remote/parallel"
 )
 
 // Added holds the machines that an unfinished update has added, and a session for the cluster that declares them.
 // The zero value has no machines.
 type Added struct {
-	Session  *connection.Session
+	Session  *opsconn.Session
 	Machines []inventory.Machine
 }
 
@@ -35,7 +35,7 @@ func (a Added) Close() error {
 }
 
 // listRestores returns the topics with an unfinished restore, or nothing if the query fails.
-func listRestores(ctx context.Context, s *connection.Session, k *Kafka, topics []Topic) (names []string) {
+func listRestores(ctx context.Context, s *opsconn.Session, k *Kafka, topics []Topic) (names []string) {
 	if k == nil {
 		return nil
 	}
@@ -47,7 +47,7 @@ func listRestores(ctx context.Context, s *connection.Session, k *Kafka, topics [
 }
 
 // listRebuilds returns the unfinished rebuilds, or nothing if the query fails.
-func listRebuilds(ctx context.Context, s *connection.Session, k *Kafka, topics []Topic) (found procedure.Rebuilds) {
+func listRebuilds(ctx context.Context, s *opsconn.Session, k *Kafka, topics []Topic) (found procedure.Rebuilds) {
 	if k == nil {
 		return found
 	}
@@ -62,7 +62,7 @@ func listRebuilds(ctx context.Context, s *connection.Session, k *Kafka, topics [
 }
 
 // Restoring returns which of the topics have an unfinished restore, according to a broker that has responded.
-func (k Kafka) Restoring(ctx context.Context, s *connection.Session, topics []string) ([]string, error) {
+func (k Kafka) Restoring(ctx context.Context, s *opsconn.Session, topics []string) ([]string, error) {
 	i := slices.IndexFunc(k.Brokers, func(b Broker) bool { return b.Answers })
 	if i < 0 {
 		return nil, k.Err()
@@ -77,7 +77,7 @@ func (s Status) AddFacts(f *procedure.Facts) {
 		f.Quorum, f.Demotions = s.Kafka.Quorum().Quorum, s.Kafka.Demotions
 	}
 	for _, r := range s.Reassignments {
-		f.Reassignments = append(f.Reassignments, broker.Reassignment{Topic: r.Topic, Partition: r.Partition})
+		f.Reassignments = append(f.Reassignments, adminapi.Reassignment{Topic: r.Topic, Partition: r.Partition})
 	}
 }
 

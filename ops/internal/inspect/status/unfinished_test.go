@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"weir/ops/internal/drive/state"
-	"weir/provision/certificate"
 	"weir/provision/inventory"
 	"weir/provision/kafka/procedure"
+	"weir/provision/kafka/security/certificate"
 )
 
 func TestWriteUnfinished_ListsRemainingStepsOfCARotation(t *testing.T) {

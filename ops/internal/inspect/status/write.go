@@ -10,11 +10,11 @@ import (
 
 	"weir/ops/internal/inspect/verify/report"
 	"weir/ops/internal/ui/table"
-	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/demotion"
-	"weir/provision/phrase"
+	"weir/provision/kafka/procedure/demotion"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 )
 
 // WriteTable writes the status as human-readable text, with one table per subject followed by a list of what is

@@ -3,7 +3,7 @@ package status
 import (
 	"context"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/provision/remote"
 	"weir/provision/zookeeper"
 )
@@ -41,7 +41,7 @@ func (z ZooKeeper) Responses() []zookeeper.ProbeResult {
 }
 
 // Ensemble queries all declared members concurrently. It returns nil if no ensemble is declared.
-func Ensemble(ctx context.Context, s *connection.Session) *ZooKeeper {
+func Ensemble(ctx context.Context, s *opsconn.Session) *ZooKeeper {
 	declared := s.Cluster.ZooKeeper
 	if declared == nil {
 		return nil

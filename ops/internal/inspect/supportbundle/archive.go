@@ -18,7 +18,7 @@ import (
 	"strings"
 	"time"
 
-	"weir/provision/runlog"
+	"weir/provision/workstation/runlog"
 )
 
 // fileLimit is the maximum size of a file in the bundle, in bytes. Only the end of a longer file is kept.

@@ -16,11 +16,11 @@ import (
 	"testing"
 	"time"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
-	"weir/provision/runlog"
+	"weir/provision/workstation/runlog"
 )
 
 // secrets holds one secret of each kind that a stack config may contain, plus some that change when encoded.
@@ -42,7 +42,7 @@ func (fakeMachine) DialContext(context.Context, string, string) (net.Conn, error
 }
 
 // leaky returns a session whose machines leak every secret in their configs and logs.
-func leaky(t *testing.T) *connection.Session {
+func leaky(t *testing.T) *opsconn.Session {
 	t.Helper()
 	var files, journal strings.Builder
 	for _, s := range secrets {
@@ -55,7 +55,7 @@ func leaky(t *testing.T) *connection.Session {
 	for i, name := range []string{"a", "b"} {
 		c.Machines = append(c.Machines, inventory.Machine{Name: name, Address: "127.0.0.1", Host: remote.Host{Name: name, Password: secrets[i]}})
 	}
-	s, err := connection.Open(t.Context(), c, connection.Options{OnlySSH: true, Connect: func(_ context.Context, h remote.Host) (connection.Connection, error) {
+	s, err := opsconn.Open(t.Context(), c, opsconn.Options{OnlySSH: true, Connect: func(_ context.Context, h remote.Host) (opsconn.Connection, error) {
 		if h.Name == "b" {
 			return nil, &remote.ConnectError{Machine: "b", Err: errors.New("no route, and " + secrets[1])}
 		}

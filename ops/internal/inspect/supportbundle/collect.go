@@ -12,14 +12,14 @@ import (
 	"time"
 
 	"weir/infra/stack"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/runs"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/ops/internal/machines/logs"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
-	"weir/provision/runlog"
+	"weir/provision/workstation/runlog"
 )
 
 const (
@@ -37,7 +37,7 @@ const (
 
 // Source specifies where the contents of a bundle come from.
 type Source struct {
-	Session *connection.Session
+	Session *opsconn.Session
 	// Version is the version of ops.
 	Version string
 	// StackFile is the path of the stack file, or empty if there is none.

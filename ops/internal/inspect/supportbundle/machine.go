@@ -11,14 +11,14 @@ import (
 	"slices"
 	"strings"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/machines/logs"
+	"weir/ops/internal/opsconn"
 	"weir/provision/connect/connector"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
-	"weir/provision/properties"
+	"weir/provision/machine/properties"
 	"weir/provision/remote"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 var (
@@ -39,7 +39,7 @@ type machineData struct {
 	err     error
 }
 
-func collectMachine(ctx context.Context, s *connection.Session, name string) (m machineData) {
+func collectMachine(ctx context.Context, s *opsconn.Session, name string) (m machineData) {
 	ctx, cancel := timeout.Limit(ctx, machineTimeout)
 	defer cancel()
 	if m.secrets, m.err = readSecrets(ctx, s, name); m.err == nil {
@@ -50,7 +50,7 @@ func collectMachine(ctx context.Context, s *connection.Session, name string) (m 
 
 // readSecrets returns the secrets that a machine's servers and connectors use, so that they can be redacted in its logs.
 // The stack does not know them if ops runs with an inventory file, or if another stack declares them.
-func readSecrets(ctx context.Context, s *connection.Session, name string) (secrets []string, _ error) {
+func readSecrets(ctx context.Context, s *opsconn.Session, name string) (secrets []string, _ error) {
 	files := remote.Quote(connector.Dir) + "/*.properties"
 	if k := s.Cluster.Kafka; k != nil && k.ConfigFile != "" {
 		files += " " + remote.Quote(path.Join(path.Dir(k.ConfigFile), kafka.SecretsFile))
@@ -70,7 +70,7 @@ func readSecrets(ctx context.Context, s *connection.Session, name string) (secre
 	return secrets, err
 }
 
-func readDiagnostics(ctx context.Context, s *connection.Session, name string) (string, error) {
+func readDiagnostics(ctx context.Context, s *opsconn.Session, name string) (string, error) {
 	var b strings.Builder
 	b.WriteString(scriptEnvironment + "show() { printf '\\n===== %s\\n' \"$*\"; \"$@\" 2>&1 | head -c 262144; }\n")
 	for _, command := range []string{"uname -a", "cat /etc/os-release", "uptime", "free -m", "df -hT", "date -u", "systemctl --version", "java -version", "systemctl --failed --no-pager", "ss -tlnp"} {

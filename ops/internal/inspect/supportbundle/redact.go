@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/properties"
+	"weir/provision/machine/properties"
 )
 
 const hidden = "[secret]"

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/remote"
@@ -77,7 +77,7 @@ func TestCollect_RedactsSecretsOfMachines(t *testing.T) {
 		Name: "test", Machines: []inventory.Machine{{Name: "a", Address: "127.0.0.1", Host: remote.Host{Name: "a"}}},
 		Kafka: &inventory.Kafka{Version: "4.4.0", Unit: kafka.Unit, Brokers: map[string]int32{"a": 0}, ConfigFile: dir + "/server.properties"},
 	}
-	s, err := connection.Open(t.Context(), c, connection.Options{OnlySSH: true, Connect: func(context.Context, remote.Host) (connection.Connection, error) {
+	s, err := opsconn.Open(t.Context(), c, opsconn.Options{OnlySSH: true, Connect: func(context.Context, remote.Host) (opsconn.Connection, error) {
 		return fakeMachine{remotetest.New("a").
 			On(remotetest.Step("read the secrets to redact"), shell).
 			On(remotetest.Step("collect diagnostics"), shell).

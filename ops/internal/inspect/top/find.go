@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"weir/jobs/popularity/view"
-	"weir/provision/hint"
 	"weir/provision/inventory"
+	"weir/provision/message/hint"
 )
 
 // Views returns the names of the available rankings, starting with the default one from the article.

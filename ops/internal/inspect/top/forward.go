@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"weir/provision/remote"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 // reachableTimeout is how long Reachable waits for a response.

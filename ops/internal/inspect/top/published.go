@@ -11,7 +11,7 @@ import (
 	"weir/jobs/popularity/web"
 	"weir/ops/internal/topics/records"
 	"weir/provision/inventory"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 // recent is the window that is searched first for a ranking. A running calculator publishes one every interval.

@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"weir/jobs/popularity/web"
-	"weir/provision/hint"
 	"weir/provision/inventory"
+	"weir/provision/message/hint"
 	"weir/provision/remote"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 const (

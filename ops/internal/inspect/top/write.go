@@ -10,7 +10,7 @@ import (
 
 	"weir/jobs/popularity/web"
 	"weir/ops/internal/ui/table"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 )
 
 // Write writes a ranking as a table.

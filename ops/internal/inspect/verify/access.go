@@ -15,11 +15,11 @@ import (
 	"time"
 
 	"weir/ops/internal/access/issued"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/verify/report"
-	"weir/provision/certificate"
+	"weir/ops/internal/opsconn"
 	"weir/provision/kafka/access"
-	"weir/provision/phrase"
+	"weir/provision/kafka/security/certificate"
+	"weir/provision/message/phrase"
 )
 
 // accessLimit allows for several concurrent connections to each broker, tunneled through SSH if needed.
@@ -29,7 +29,7 @@ const accessLimit = 16 * time.Second
 type attempt struct {
 	who  string
 	port int
-	as   connection.ExternalClient
+	as   opsconn.ExternalClient
 }
 
 // checkAccess passes if every broker of a secured cluster rejects clients that have no certificate, no password
@@ -134,7 +134,7 @@ func (c *checker) checkPasswords(ctx context.Context, r *recorder) string {
 // inconclusive reports whether an attempt failed for a reason other than rejection by a broker.
 func inconclusive(ctx context.Context, err error) bool {
 	var netErr net.Error
-	return ctx.Err() != nil || errors.Is(err, connection.ErrNotReached) || errors.As(err, &netErr) && netErr.Timeout()
+	return ctx.Err() != nil || errors.Is(err, opsconn.ErrNotReached) || errors.As(err, &netErr) && netErr.Timeout()
 }
 
 // untrustedCertificate returns a client certificate signed by a throwaway CA that no cluster trusts.

@@ -9,7 +9,7 @@ import (
 	"weir/ops/internal/access/acl"
 	"weir/ops/internal/access/issued"
 	"weir/ops/internal/inspect/verify/report"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 )
 
 // maxListedACLs limits how many ACLs of a user, and how many users, a message lists.

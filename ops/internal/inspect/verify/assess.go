@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
-	"weir/provision/timeout"
+	"weir/ops/internal/opsconn"
+	"weir/provision/remote/timeout"
 )
 
 // assessLimit allows for an unresponsive broker (6 s), and then for the requests to the other brokers.
@@ -20,7 +20,7 @@ var activeChecks = []string{"access", "keystores", "console", "probe", "replicas
 // Assess returns the status of a cluster, including its health, and the report on which that is based. It runs the checks
 // of [Run] that change nothing, starting with the same observations that the status shows. They wait at most maxGrace for a
 // transient condition to end.
-func Assess(ctx context.Context, s *connection.Session, o Options, maxGrace time.Duration) (status.Status, report.Report) {
+func Assess(ctx context.Context, s *opsconn.Session, o Options, maxGrace time.Duration) (status.Status, report.Report) {
 	o.Skip, o.Timeout = slices.Concat(o.Skip, activeChecks), timeout.Scaled(ctx, assessLimit)+maxGrace
 	c, cancel := newChecker(ctx, s, o)
 	defer cancel()
@@ -34,13 +34,13 @@ func Assess(ctx context.Context, s *connection.Session, o Options, maxGrace time
 }
 
 // sharedMachines returns the observations that the checks evaluate.
-func (c *checker) sharedMachines(ctx context.Context, _ *connection.Session) []status.Machine {
+func (c *checker) sharedMachines(ctx context.Context, _ *opsconn.Session) []status.Machine {
 	all, _ := c.states(context.WithoutCancel(ctx), time.Time{}) // cannot fail; the probes have a timeout
 	return slices.Clone(all)
 }
 
 // sharedBrokers returns the metadata that the checks evaluate. It copies the parts that the status modifies.
-func (c *checker) sharedBrokers(ctx context.Context, s *connection.Session) (*status.Kafka, []status.Topic) {
+func (c *checker) sharedBrokers(ctx context.Context, s *opsconn.Session) (*status.Kafka, []status.Topic) {
 	if s.Cluster.Kafka == nil {
 		return status.Brokers(ctx, s)
 	}

@@ -9,7 +9,7 @@ import (
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/kafka"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 const renewCertificates = "`ops repair --certificates`"

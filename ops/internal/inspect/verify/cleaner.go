@@ -11,16 +11,16 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
-	"weir/provision/broker"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/message/phrase"
 	"weir/provision/monitoring"
-	"weir/provision/parallel"
-	"weir/provision/phrase"
 	"weir/provision/remote"
-	"weir/provision/reply"
+	"weir/provision/remote/parallel"
+	"weir/provision/remote/reply"
 )
 
 // Cleaner is the check of the log cleaners. It can take seconds to search a journal.
@@ -109,8 +109,8 @@ func (c *checker) inspectCleaner(ctx context.Context, m status.Machine) (s clean
 
 // configuredCleaners returns the number of cleaner threads that a broker should run.
 func (c *checker) configuredCleaners(ctx context.Context, machine string) (int, error) {
-	entries, err := connection.WithBroker(ctx, c.Session, machine, func(b *sarama.Broker) ([]*sarama.ConfigEntry, error) {
-		return broker.SettingsOf(b, broker.OneBroker(c.cluster.Kafka.Brokers[machine]), cleanerThreadsSetting, cleanerEnableSetting)
+	entries, err := opsconn.WithBroker(ctx, c.Session, machine, func(b *sarama.Broker) ([]*sarama.ConfigEntry, error) {
+		return adminapi.SettingsOf(b, adminapi.OneBroker(c.cluster.Kafka.Brokers[machine]), cleanerThreadsSetting, cleanerEnableSetting)
 	})
 	if err != nil {
 		return 0, err

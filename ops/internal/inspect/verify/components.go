@@ -6,8 +6,8 @@ import (
 
 	"weir/ops/internal/components"
 	"weir/ops/internal/components/descriptor"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/verify/report"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
 )
 
@@ -31,9 +31,9 @@ type componentChecker struct {
 
 func (x componentChecker) Cluster() inventory.Cluster { return x.c.cluster }
 
-func (x componentChecker) Session() *connection.Session { return x.c.Session }
+func (x componentChecker) Session() *opsconn.Session { return x.c.Session }
 
-func (x componentChecker) Connect(ctx context.Context, machine string) (connection.Connection, error) {
+func (x componentChecker) Connect(ctx context.Context, machine string) (opsconn.Connection, error) {
 	conn, err := x.c.Machine(ctx, machine)
 	if err == nil {
 		x.c.anyResponded.Store(true)

@@ -9,10 +9,10 @@ import (
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/inventory"
-	"weir/provision/kafka/peers"
+	"weir/provision/kafka/procedure/peers"
 	"weir/provision/machine"
-	"weir/provision/parallel"
-	"weir/provision/timeout"
+	"weir/provision/remote/parallel"
+	"weir/provision/remote/timeout"
 )
 
 // endpoints returns the listeners that the nodes on a machine must reach.

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"testing"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
-	"weir/provision/kafka/peers"
+	"weir/provision/kafka/procedure/peers"
 )
 
 func TestEvalLinks_NamesBrokenDirection(t *testing.T) {
@@ -14,7 +14,7 @@ func TestEvalLinks_NamesBrokenDirection(t *testing.T) {
 	cluster.ZooKeeper, cluster.Kafka.Mode = nil, "kraft"
 	delete(cluster.Kafka.Brokers, "node3")
 	cluster.Kafka.Controllers = &inventory.Controllers{Members: map[string]int32{"node3": 9}, Port: 9093}
-	c := &checker{Session: &connection.Session{Cluster: cluster}, cluster: cluster}
+	c := &checker{Session: &opsconn.Session{Cluster: cluster}, cluster: cluster}
 	for name, tt := range map[string]struct {
 		broken func(from, to string) bool
 		want   []string

@@ -11,13 +11,13 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/ops/internal/murmur"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/records"
 	"weir/provision/kafka"
-	"weir/provision/parallel"
 	"weir/provision/remote"
+	"weir/provision/remote/parallel"
 )
 
 const (
@@ -178,8 +178,8 @@ export KAFKA_JVM_PERFORMANCE_OPTS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:
 `
 
 func (t *trip) producerScript(c *checker) string {
-	return toolSettings + connection.ToolArchive(c.cluster, connection.ConsoleProducer, c.archives) + c.toolTimeout() +
-		connection.ProducerTool(c.cluster, ProbeTopic, "--property", "parse.key=true", "--property", "key.separator=:") + " >/dev/null\nkeep $?\n"
+	return toolSettings + opsconn.ToolArchive(c.cluster, opsconn.ConsoleProducer, c.archives) + c.toolTimeout() +
+		opsconn.ProducerTool(c.cluster, ProbeTopic, "--property", "parse.key=true", "--property", "key.separator=:") + " >/dev/null\nkeep $?\n"
 }
 
 func (c *checker) toolTimeout() string {
@@ -193,9 +193,9 @@ func (t *trip) consumerScript(c *checker) string {
 	if !has(c.cluster, kafka.BrokerClients) {
 		args = []string{"--topic", ProbeTopic, "--from-beginning"} // the old consumer cannot seek to an offset; the article does the same
 	}
-	return toolSettings + connection.ToolArchive(c.cluster, connection.ConsoleConsumer, c.archives) + `mkfifo "$dir/out" || exit 1
+	return toolSettings + opsconn.ToolArchive(c.cluster, opsconn.ConsoleConsumer, c.archives) + `mkfifo "$dir/out" || exit 1
 ` + c.toolTimeout() +
-		connection.Tool(c.cluster, connection.ConsoleConsumer, args...) +
+		opsconn.Tool(c.cluster, opsconn.ConsoleConsumer, args...) +
 		` >"$dir/out" 2>"$dir/err" &
 tool=$!
 grep --line-buffered -F -m ` + strconv.Itoa(consoleMessages) + ` -e ` + remote.Quote(t.prefix) + ` <"$dir/out"
@@ -237,7 +237,7 @@ func (c *checker) evalTrip(t *trip) []report.Finding {
 	finding := func(machine, found string, err error) []report.Finding {
 		f := report.Finding{
 			Machine: machine, Found: found, Expected: expected,
-			Next: report.SSHTo(c.machine(machine), connection.Tool(c.cluster, "kafka-topics.sh", "--describe", "--topic", ProbeTopic)),
+			Next: report.SSHTo(c.machine(machine), opsconn.Tool(c.cluster, "kafka-topics.sh", "--describe", "--topic", ProbeTopic)),
 		}.WithCause(err, report.AllBrokers)
 		if timedOut(err) {
 			f.Late = report.AllBrokers

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/verify/report"
+	"weir/ops/internal/opsconn"
 	"weir/provision/remote"
 	"weir/testenv/golden"
 )
@@ -32,7 +32,7 @@ func tools(t *testing.T, producer, consumer string) *checker {
 	if err := os.MkdirAll(bin, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	for name, script := range map[string]string{"kafka-console-producer.sh": producer, connection.ConsoleConsumer: consumer} {
+	for name, script := range map[string]string{"kafka-console-producer.sh": producer, opsconn.ConsoleConsumer: consumer} {
 		if err := os.WriteFile(filepath.Join(bin, name), []byte("#!/bin/sh\n"+script), 0o755); err != nil {
 			t.Fatal(err)
 		}

@@ -8,7 +8,7 @@ import (
 
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/procedure"
 )
@@ -42,7 +42,7 @@ func (c *checker) evalControllers(k status.Kafka) []report.Finding {
 }
 
 // evalVoters checks that exactly the declared controllers vote and follow the leader.
-func (c *checker) evalVoters(quorum *broker.Quorum) (all []report.Finding) {
+func (c *checker) evalVoters(quorum *adminapi.Quorum) (all []report.Finding) {
 	voters, declared := c.cluster.Kafka.Voters(), map[int32]string{}
 	machines := slices.Sorted(maps.Keys(voters))
 	for machine, id := range voters {

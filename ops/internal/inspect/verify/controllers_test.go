@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"weir/provision/broker"
 	"weir/provision/inventory"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/procedure"
 )
 
@@ -15,7 +15,7 @@ func TestEvalVoters_ExplainsUnfinishedRoleChange(t *testing.T) {
 	target.Dedicated, target.Voters = true, map[string]int32{"m4": 3005}
 	checked := &checker{cluster: c, unfinished: procedure.Observe(procedure.Facts{Applied: c, Update: &procedure.Attempt{Layouts: []procedure.Layout{target}}})}
 	var got []string
-	for _, f := range checked.evalVoters(&broker.Quorum{Voters: []broker.QuorumReplica{{ID: 0}, {ID: 9}, {ID: 3005}}}) {
+	for _, f := range checked.evalVoters(&adminapi.Quorum{Voters: []adminapi.QuorumReplica{{ID: 0}, {ID: 9}, {ID: 3005}}}) {
 		got = append(got, f.Found+": "+f.Next)
 	}
 	want := "controller 3005 has joined, but the move to dedicated controllers has not finished: to finish it, run `ops up`\n" +

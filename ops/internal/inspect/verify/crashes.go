@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"weir/ops/internal/inspect/status"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 )
 
 // CrashHistory remembers crashes across observations, so that a retry that finds a service running

@@ -8,11 +8,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/status"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
+	"weir/provision/machine/unit"
 	"weir/provision/remote"
-	"weir/provision/unit"
 )
 
 func exporterState(active, sub string, restarts int, age time.Duration) status.Machine {
@@ -63,7 +63,7 @@ func TestKeepLastKnown_LostResponseKeepsFinding(t *testing.T) {
 
 // exporterMachine is a machine whose only unit has the given systemd properties.
 type exporterMachine struct {
-	connection.Connection
+	opsconn.Connection
 	properties string
 }
 
@@ -83,9 +83,9 @@ func (m *exporterMachine) Run(_ context.Context, s remote.Script) (remote.Result
 func TestRun_RetryBetweenTwoCrashesFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := &exporterMachine{}
-		s, err := connection.Open(t.Context(), inventory.Cluster{
+		s, err := opsconn.Open(t.Context(), inventory.Cluster{
 			Machines: []inventory.Machine{{Name: "a"}}, Monitoring: &inventory.Monitoring{Machine: "a", Exporter: "exporter.service"},
-		}, connection.Options{Connect: func(context.Context, remote.Host) (connection.Connection, error) { return m, nil }})
+		}, opsconn.Options{Connect: func(context.Context, remote.Host) (opsconn.Connection, error) { return m, nil }})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -9,15 +9,15 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
-	"weir/provision/broker"
-	"weir/provision/parallel"
-	"weir/provision/phrase"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/client/rawrequest"
+	"weir/provision/message/phrase"
 	"weir/provision/remote"
-	"weir/provision/wire"
+	"weir/provision/remote/parallel"
 )
 
 // freeInodes is the percentage of inodes that must be free.
@@ -99,8 +99,8 @@ func (c *checker) logDirs(ctx context.Context) (f []report.Finding) {
 }
 
 func (c *checker) logDirsOf(ctx context.Context, name string) (f []report.Finding) {
-	disk, err := connection.WithBroker(ctx, c.Session, name, func(b *sarama.Broker) (broker.Disk, error) {
-		return broker.ReadDisk(b, wire.Partition{Topic: ProbeTopic}) // the response for all partitions can be large
+	disk, err := opsconn.WithBroker(ctx, c.Session, name, func(b *sarama.Broker) (adminapi.Disk, error) {
+		return adminapi.ReadDisk(b, rawrequest.Partition{Topic: ProbeTopic}) // the response for all partitions can be large
 	})
 	add := func(found string, args ...any) {
 		f = append(f, report.Finding{

@@ -11,8 +11,8 @@ import (
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/ops/internal/ui/table"
-	"weir/provision/broker"
 	"weir/provision/inventory"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
 	"weir/provision/zookeeper"
 )
@@ -430,7 +430,7 @@ func TestEvalTopics(t *testing.T) {
 			ts[0].Observed[1].Leader, ts[0].Observed[1].Replicas = 0, []int32{0, 1, 2}
 		}, "node2", "broker 1 is not the preferred leader for any partition of user-behavior-topic"},
 		{"leftover topic throttle", func(_ []status.Topic, s *settings) {
-			s.topics["other"] = topicSettings{effective: map[string]string{broker.TopicThrottles[0]: "0:1"}}
+			s.topics["other"] = topicSettings{effective: map[string]string{adminapi.TopicThrottles[0]: "0:1"}}
 		}, "node1, node2, node3", "topic other has a leftover throttle: leader.replication.throttled.replicas=0:1"},
 		{"leftover broker throttle", func(_ []status.Topic, s *settings) {
 			s.throttled["node3"] = []string{"leader.replication.throttled.rate=1000"}

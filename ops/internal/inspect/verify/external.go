@@ -17,15 +17,15 @@ import (
 
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
-	"weir/provision/address"
-	"weir/provision/broker"
-	"weir/provision/broker/login"
-	"weir/provision/certificate"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
-	"weir/provision/parallel"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/client/login"
+	"weir/provision/kafka/security/certificate"
 	"weir/provision/remote"
-	"weir/provision/timeout"
+	"weir/provision/remote/address"
+	"weir/provision/remote/parallel"
+	"weir/provision/remote/timeout"
 )
 
 // externalLimit allows for a connection and a handshake on a busy broker.
@@ -184,12 +184,12 @@ func evalRoute(to route, cert *x509.Certificate, served map[string]*x509.Certifi
 func (c *checker) followPlaintext(ctx context.Context, to route) error {
 	access := c.Access()
 	access.Dialer = directDialer{c}
-	var queries []broker.ConfigQuery
+	var queries []adminapi.ConfigQuery
 	names := brokerMachines(c.cluster)
 	for _, name := range names {
-		queries = append(queries, broker.ConfigQuery{Subject: broker.OneBroker(c.cluster.Kafka.Brokers[name]), Names: []string{"advertised.listeners"}})
+		queries = append(queries, adminapi.ConfigQuery{Subject: adminapi.OneBroker(c.cluster.Kafka.Brokers[name]), Names: []string{"advertised.listeners"}})
 	}
-	results, err := broker.WithConn(ctx, access.Config(ctx), to.address, func(b *sarama.Broker) ([]broker.ConfigResult, error) { return broker.Settings(b, queries...) })
+	results, err := adminapi.WithConn(ctx, access.Config(ctx), to.address, func(b *sarama.Broker) ([]adminapi.ConfigResult, error) { return adminapi.Settings(b, queries...) })
 	if err != nil {
 		return fmt.Errorf("does not respond to Kafka requests: %w", err)
 	}
@@ -197,7 +197,7 @@ func (c *checker) followPlaintext(ctx context.Context, to route) error {
 }
 
 // evalDescribed checks a broker's response to a request for advertised.listeners of the brokers on the named machines.
-func evalDescribed(to route, names []string, results []broker.ConfigResult) error {
+func evalDescribed(to route, names []string, results []adminapi.ConfigResult) error {
 	for i, result := range results {
 		if errors.Is(result.Err, sarama.ErrClusterAuthorizationFailed) {
 			return errUnidentified

@@ -9,9 +9,9 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
-	"weir/provision/certificate"
 	"weir/provision/inventory"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/security/certificate"
 )
 
 func loadBalanced() inventory.ExternalListener {
@@ -59,11 +59,11 @@ func TestEvalRoute(t *testing.T) {
 }
 
 func TestEvalDescribed(t *testing.T) {
-	other := broker.ConfigResult{Err: sarama.ErrInvalidRequest}
-	own := func(address string) broker.ConfigResult {
-		return broker.ConfigResult{Settings: []*sarama.ConfigEntry{{Value: "PLAINTEXT://10.0.0.1:9092,EXTERNAL://" + address}}}
+	other := adminapi.ConfigResult{Err: sarama.ErrInvalidRequest}
+	own := func(address string) adminapi.ConfigResult {
+		return adminapi.ConfigResult{Settings: []*sarama.ConfigEntry{{Value: "PLAINTEXT://10.0.0.1:9092,EXTERNAL://" + address}}}
 	}
-	for want, results := range map[string][]broker.ConfigResult{
+	for want, results := range map[string][]adminapi.ConfigResult{
 		"<nil>":                    {own("lb.example:19000"), other},
 		"leads to the broker on b": {other, own("lb.example:19001")},
 		"does not advertise":       {own("elsewhere.example:19000"), other},

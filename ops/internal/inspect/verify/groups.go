@@ -13,13 +13,13 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/records"
-	"weir/provision/parallel"
-	"weir/provision/phrase"
-	"weir/provision/timeout"
+	"weir/provision/message/phrase"
+	"weir/provision/remote/parallel"
+	"weir/provision/remote/timeout"
 )
 
 const (
@@ -175,7 +175,7 @@ func (c *checker) commitOnce(ctx context.Context, t *commitResult) error {
 	if machine == "" {
 		return fmt.Errorf("the coordinator is broker %d, which is not declared in the stack file", found)
 	}
-	_, err = connection.WithBroker(ctx, c.Session, machine, func(b *sarama.Broker) (struct{}, error) {
+	_, err = opsconn.WithBroker(ctx, c.Session, machine, func(b *sarama.Broker) (struct{}, error) {
 		if c.Registry() != nil { // old brokers cannot delete groups, but expire them automatically
 			return struct{}{}, t.commit(b, 1)
 		}

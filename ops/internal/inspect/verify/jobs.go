@@ -12,7 +12,7 @@ import (
 	"weir/ops/internal/inspect/verify/recount"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/inventory"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 )
 
 // jobsLimit allows for probing the machines, then checking a job and recounting its results.

@@ -11,7 +11,7 @@ import (
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/kafka"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 	"weir/provision/remote"
 )
 

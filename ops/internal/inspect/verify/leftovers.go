@@ -11,7 +11,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/machine"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 )
 
 // leftoversSettle allows for a broker that has not seen a topic's creation, or the removal of a setting, yet.

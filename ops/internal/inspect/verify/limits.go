@@ -10,7 +10,7 @@ import (
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 	"weir/provision/zookeeper"
 )
 

@@ -10,9 +10,9 @@ import (
 
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
-	"weir/provision/kafka/peers"
-	"weir/provision/parallel"
-	"weir/provision/phrase"
+	"weir/provision/kafka/procedure/peers"
+	"weir/provision/message/phrase"
+	"weir/provision/remote/parallel"
 )
 
 const (

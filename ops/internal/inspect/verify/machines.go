@@ -9,10 +9,10 @@ import (
 
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
-	"weir/provision/catalog"
+	"weir/provision/component/catalog"
 	"weir/provision/inventory"
-	"weir/provision/phrase"
-	"weir/provision/unit"
+	"weir/provision/machine/unit"
+	"weir/provision/message/phrase"
 )
 
 const (

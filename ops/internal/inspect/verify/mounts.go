@@ -7,7 +7,7 @@ import (
 
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
-	"weir/provision/mount"
+	"weir/provision/machine/mount"
 )
 
 // evalMounts reports the misplaced directories. It returns the states of the other machines, because any further finding

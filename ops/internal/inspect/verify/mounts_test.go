@@ -7,7 +7,7 @@ import (
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/inventory"
-	"weir/provision/mount"
+	"weir/provision/machine/mount"
 )
 
 func TestMountFirst_PrecedesRepair(t *testing.T) {

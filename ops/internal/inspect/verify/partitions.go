@@ -9,15 +9,15 @@ import (
 	"time"
 
 	"weir/jobs/clientcert"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/config"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/internaltopic"
-	"weir/provision/phrase"
+	"weir/provision/kafka/data/internaltopic"
+	"weir/provision/message/phrase"
 )
 
 const (
@@ -289,7 +289,7 @@ func machinesOf(c inventory.Cluster, ids []int32) string {
 
 // describe returns a command that describes a topic from the first broker's machine.
 func describe(c inventory.Cluster, topic string) string {
-	return onBroker(c, connection.Tool(c, "kafka-topics.sh", "--describe", "--topic", topic))
+	return onBroker(c, opsconn.Tool(c, "kafka-topics.sh", "--describe", "--topic", topic))
 }
 
 // onBroker wraps command so that it runs on the first broker's machine.

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"weir/provision/broker"
+	"weir/provision/fleet/rollout"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
-	"weir/provision/rollout"
 )
 
 // moveTimeout bounds the wait for moved replicas of the probe topic, which hold a few kilobytes. Until they are in sync,
@@ -37,13 +37,13 @@ func (c *checker) sharing(v cluster.View) cluster.Sharing {
 }
 
 // misplaced returns new replicas for the probe partitions that restrict restarts in batches more than necessary.
-func (c *checker) misplaced(metadata cluster.View) (moves []broker.Assignment) {
+func (c *checker) misplaced(metadata cluster.View) (moves []adminapi.Assignment) {
 	sharing := c.sharing(metadata)
 	wanted := c.assignment(sharing, metadata)
 	for _, p := range metadata.Of(ProbeTopic) {
 		i := slices.IndexFunc(wanted, func(replicas []int32) bool { return len(replicas) == len(p.Replicas) && replicas[0] == p.Replicas[0] })
 		if i >= 0 && sharing.Cost(wanted[i]) < sharing.Cost(p.Replicas) {
-			moves = append(moves, broker.Assignment{Topic: ProbeTopic, Partition: p.ID, Replicas: wanted[i]})
+			moves = append(moves, adminapi.Assignment{Topic: ProbeTopic, Partition: p.ID, Replicas: wanted[i]})
 		}
 	}
 	return moves
@@ -83,8 +83,8 @@ func (c *checker) placeProbeTopic(ctx context.Context) {
 
 var errStillMoving = errors.New("replicas of the probe topic are still moving")
 
-func checkMoved(replicas map[int32][]int32, moves []broker.Assignment) error {
-	if slices.ContainsFunc(moves, func(m broker.Assignment) bool { return !slices.Equal(replicas[m.Partition], m.Replicas) }) {
+func checkMoved(replicas map[int32][]int32, moves []adminapi.Assignment) error {
+	if slices.ContainsFunc(moves, func(m adminapi.Assignment) bool { return !slices.Equal(replicas[m.Partition], m.Replicas) }) {
 		return errStillMoving
 	}
 	return nil

@@ -6,8 +6,8 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
 	"weir/provision/inventory"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
 )
 
@@ -22,7 +22,7 @@ func TestMisplaced_MovesOnlyPartitionsThatRestrictBatches(t *testing.T) {
 			metadata.AddTopicPartition(topic, int32(i), replicas[0], replicas, replicas, nil, sarama.ErrNoError)
 		}
 	}
-	if got, want := c.misplaced(cluster.ViewOf(metadata)), []broker.Assignment{{Topic: ProbeTopic, Replicas: []int32{1, 3, 5}}}; !reflect.DeepEqual(got, want) {
+	if got, want := c.misplaced(cluster.ViewOf(metadata)), []adminapi.Assignment{{Topic: ProbeTopic, Replicas: []int32{1, 3, 5}}}; !reflect.DeepEqual(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 	metadata.Brokers = metadata.Brokers[1:]

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"weir/ops/internal/inspect/verify/report"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 )
 
 // probeLimit allows for waiting for the probe topic (15 s) and then sending the messages.

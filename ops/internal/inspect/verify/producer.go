@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"time"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/verify/report"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 const (
@@ -69,7 +69,7 @@ func checkProducer(ctx context.Context, c *checker, job inventory.Job, r *record
 
 // betweenRounds returns the time since the last acknowledgement if no message is pending and the next round is
 // not yet due. It returns 0 otherwise, or if clock skew puts the acknowledgement in the future.
-func betweenRounds(metrics connection.Metrics, interval time.Duration, now time.Time) time.Duration {
+func betweenRounds(metrics opsconn.Metrics, interval time.Duration, now time.Time) time.Duration {
 	last, waiting := metrics[lastMetric], metrics[waitingMetric]
 	ago := now.Sub(time.UnixMilli(int64(last * 1e3)))
 	if last <= 0 || waiting > 0 || ago > interval {

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"weir/ops/internal/inspect/status"
-	"weir/provision/certificate"
 	"weir/provision/inventory"
-	"weir/provision/raftcert"
-	"weir/provision/servedcert"
+	"weir/provision/kafka/security/certificate"
+	"weir/provision/kafka/security/raftcert"
+	"weir/provision/kafka/security/servedcert"
 )
 
 func TestCertificates_ThresholdScales(t *testing.T) {

@@ -10,11 +10,11 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/verify/report"
+	"weir/ops/internal/opsconn"
 	"weir/provision/kafka"
-	"weir/provision/timeout"
-	"weir/provision/wire"
+	"weir/provision/kafka/client/rawrequest"
+	"weir/provision/remote/timeout"
 )
 
 const (
@@ -134,7 +134,7 @@ func difference(got, want []storedRecord) string {
 func (c *checker) readReplica(ctx context.Context, machine string, p partitionProbe) ([]storedRecord, error) {
 	ctx, cancel := c.bounded(ctx, replicaTimeout, "timed out after")
 	defer cancel()
-	return connection.WithBroker(ctx, c.Session, machine, func(b *sarama.Broker) (all []storedRecord, err error) {
+	return opsconn.WithBroker(ctx, c.Session, machine, func(b *sarama.Broker) (all []storedRecord, err error) {
 		for next := p.from; next < p.to; {
 			records, err := fetchStored(b, p.partition, next)
 			if err != nil && !errors.Is(err, sarama.ErrOffsetOutOfRange) { // a follower can briefly lag behind the requested offset
@@ -157,11 +157,11 @@ func (c *checker) readReplica(ctx context.Context, machine string, p partitionPr
 }
 
 func fetchStored(b *sarama.Broker, partition int32, from int64) (all []storedRecord, _ error) {
-	block, err := wire.Fetch{Version: followerFetch, Topic: ProbeTopic, ID: partition, Offset: from, MaxBytes: replicaBytes, MaxWait: replicaPoll}.From(b)
+	block, err := rawrequest.Fetch{Version: followerFetch, Topic: ProbeTopic, ID: partition, Offset: from, MaxBytes: replicaBytes, MaxWait: replicaPoll}.From(b)
 	if err != nil {
 		return nil, err
 	}
-	wire.Walk(block, from, func(offset int64, _ *sarama.RecordBatch, r *sarama.Record) bool {
+	rawrequest.Walk(block, from, func(offset int64, _ *sarama.RecordBatch, r *sarama.Record) bool {
 		all = append(all, storedRecord{offset, string(r.Value)})
 		return true
 	})

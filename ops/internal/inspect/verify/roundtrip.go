@@ -13,8 +13,8 @@ import (
 
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/topics/records"
-	"weir/provision/parallel"
-	"weir/provision/timeout"
+	"weir/provision/remote/parallel"
+	"weir/provision/remote/timeout"
 )
 
 const (

@@ -10,9 +10,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/inspect/verify/report"
+	"weir/ops/internal/opsconn"
 	"weir/provision/hdfs"
 	"weir/provision/inventory"
 	"weir/provision/remote"
@@ -49,7 +49,7 @@ func TestOptions_InvalidReturnUsageError(t *testing.T) {
 }
 
 // dead returns a session for a cluster in which nothing is reachable.
-func dead(t *testing.T) *connection.Session {
+func dead(t *testing.T) *opsconn.Session {
 	t.Helper()
 	c := article()
 	for i := range c.Machines { // nothing listens on these loopback addresses
@@ -61,7 +61,7 @@ func dead(t *testing.T) *connection.Session {
 	c.Connect = &inventory.Connect{Workers: []string{"node1"}, Port: 8083}
 	c.HDFS = &inventory.HDFS{Servers: []inventory.Server{{Name: hdfs.NameNode, Machine: "node1", Unit: hdfs.NameNodeUnit}, {Name: hdfs.DataNode, Machine: "node2", Unit: hdfs.DataNodeUnit}}}
 	c.Spark = &inventory.Spark{Master: c.Machines[0].Name, Workers: []string{c.Machines[1].Name}, Console: "127.0.0.1:1"}
-	s, err := connection.Open(t.Context(), c, connection.Options{Direct: remotetest.Network{}, Connect: func(_ context.Context, h remote.Host) (connection.Connection, error) {
+	s, err := opsconn.Open(t.Context(), c, opsconn.Options{Direct: remotetest.Network{}, Connect: func(_ context.Context, h remote.Host) (opsconn.Connection, error) {
 		return nil, &remote.ConnectError{Machine: h.Name, Address: h.Address + ":22", Err: errors.New("no route to host")}
 	}})
 	if err != nil {
@@ -248,12 +248,12 @@ func TestBetweenRounds(t *testing.T) {
 		{"with a clock that is ahead", 1_700_000_009, 0, 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			if got := betweenRounds(connection.Metrics{lastMetric: tt.last, waitingMetric: tt.waiting}, 5*time.Second, now); got != tt.want {
+			if got := betweenRounds(opsconn.Metrics{lastMetric: tt.last, waitingMetric: tt.waiting}, 5*time.Second, now); got != tt.want {
 				t.Errorf("got %v, want %v", got, tt.want)
 			}
 		})
 	}
-	if got := betweenRounds(connection.Metrics{}, 5*time.Second, now); got != 0 {
+	if got := betweenRounds(opsconn.Metrics{}, 5*time.Second, now); got != 0 {
 		t.Errorf("a program that does not say when: got %v", got)
 	}
 }

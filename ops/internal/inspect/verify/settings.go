@@ -13,13 +13,13 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/config"
-	"weir/provision/broker"
 	"weir/provision/kafka"
-	"weir/provision/kafka/internaltopic"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/data/internaltopic"
 )
 
 // Topic configs that the checks inspect.
@@ -191,24 +191,24 @@ type brokerSettings struct {
 
 // queryBrokerSettings fetches one broker's throttles, whether it has tiered storage, and the configs of the given topics.
 func (c *checker) queryBrokerSettings(machine string, topics []string) (brokerSettings, error) {
-	self := broker.OneBroker(c.cluster.Kafka.Brokers[machine])
-	queries := []broker.ConfigQuery{{Subject: self, Names: slices.Concat(broker.BrokerThrottles, []string{kafka.TieredStorageKey})}}
+	self := adminapi.OneBroker(c.cluster.Kafka.Brokers[machine])
+	queries := []adminapi.ConfigQuery{{Subject: self, Names: slices.Concat(adminapi.BrokerThrottles, []string{kafka.TieredStorageKey})}}
 	declared := map[string]bool{ProbeTopic: true}
 	for _, t := range c.cluster.Topics {
 		declared[t.Name] = true
 	}
 	for _, topic := range topics {
-		q := broker.ConfigQuery{Subject: broker.Topic(topic)}
+		q := adminapi.ConfigQuery{Subject: adminapi.Topic(topic)}
 		if !declared[topic] {
-			q.Names = slices.Concat([]string{minISRSetting, kafka.TieredTopicKey, kafka.RestoreMarker}, broker.TopicThrottles)
+			q.Names = slices.Concat([]string{minISRSetting, kafka.TieredTopicKey, kafka.RestoreMarker}, adminapi.TopicThrottles)
 			if internaltopic.Reserved(topic) {
 				q.Names = append(q.Names, policySetting, config.TopicSizeKey)
 			}
 		}
 		queries = append(queries, q)
 	}
-	responses, err := connection.WithBroker(c.ctx, c.Session, machine, func(b *sarama.Broker) ([]broker.ConfigResult, error) {
-		return broker.Settings(b, queries...)
+	responses, err := opsconn.WithBroker(c.ctx, c.Session, machine, func(b *sarama.Broker) ([]adminapi.ConfigResult, error) {
+		return adminapi.Settings(b, queries...)
 	})
 	out := brokerSettings{topics: map[string]topicSettings{}}
 	if err != nil {
@@ -223,7 +223,7 @@ func (c *checker) queryBrokerSettings(machine string, topics []string) (brokerSe
 			for _, e := range a.Settings {
 				out.untiered = out.untiered || e.Name == kafka.TieredStorageKey && !kafka.IsTrue(e.Value)
 				undeclared := e.Source == sarama.SourceDynamicDefaultBroker && c.cluster.Kafka.Throttles[e.Name] == ""
-				if e.Value != "" && (undeclared || e.Source == sarama.SourceDynamicBroker) && slices.Contains(broker.BrokerThrottles, e.Name) {
+				if e.Value != "" && (undeclared || e.Source == sarama.SourceDynamicBroker) && slices.Contains(adminapi.BrokerThrottles, e.Name) {
 					out.throttled = append(out.throttled, e.Name+"="+status.Sanitize(e.Value))
 				}
 			}
@@ -235,10 +235,10 @@ func (c *checker) queryBrokerSettings(machine string, topics []string) (brokerSe
 					t.overrides[e.Name] = e.Value
 				}
 			}
-			_, rebuild := broker.SplitReplicas(t.overrides[broker.FollowerReplicas])
+			_, rebuild := adminapi.SplitReplicas(t.overrides[adminapi.FollowerReplicas])
 			t.rebuilding = rebuild != ""
-			broker.WithoutRebuild(t.effective)
-			broker.WithoutRebuild(t.overrides)
+			adminapi.WithoutRebuild(t.effective)
+			adminapi.WithoutRebuild(t.overrides)
 			out.topics[a.Subject.Name] = t
 		}
 	}

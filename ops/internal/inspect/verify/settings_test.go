@@ -8,11 +8,11 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
-	"weir/provision/broker"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
 	"weir/provision/remote"
 )
@@ -41,7 +41,7 @@ func TestQuerySettings_FindsReassignmentInOneRequest(t *testing.T) {
 		Machines: []inventory.Machine{{Name: "node1", Address: "127.0.0.1", Host: remote.Host{Name: "node1", Address: "127.0.0.1"}}},
 		Kafka:    &inventory.Kafka{Version: "3.9.2", Brokers: map[string]int32{"node1": 1}, Port: n},
 	}
-	s, err := connection.Open(t.Context(), cluster, connection.Options{})
+	s, err := opsconn.Open(t.Context(), cluster, opsconn.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,7 +63,7 @@ func TestQuerySettings_FindsReassignmentInOneRequest(t *testing.T) {
 
 func TestRefusedSettings_RetriedUnlessUnauthorized(t *testing.T) {
 	for code, persistent := range map[sarama.KError]bool{sarama.ErrTopicAuthorizationFailed: true, sarama.ErrUnknown: false} {
-		if f := refusedSettings("node1", &broker.RefusedError{Subject: broker.Topic("orders"), Err: code}); f.Kind != report.Incomplete || f.Persistent != persistent {
+		if f := refusedSettings("node1", &adminapi.RefusedError{Subject: adminapi.Topic("orders"), Err: code}); f.Kind != report.Incomplete || f.Persistent != persistent {
 			t.Errorf("%v: got %+v, want an incomplete check, persistent: %t", code, f, persistent)
 		}
 	}

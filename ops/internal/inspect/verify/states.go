@@ -6,7 +6,7 @@ import (
 
 	"weir/ops/internal/inspect/status"
 	"weir/provision/inventory"
-	"weir/provision/parallel"
+	"weir/provision/remote/parallel"
 )
 
 // states probes all machines concurrently and returns their states in inventory order. It reuses a probe that

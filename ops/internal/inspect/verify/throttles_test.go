@@ -4,12 +4,12 @@ import (
 	"strings"
 	"testing"
 
-	"weir/provision/broker"
 	"weir/provision/inventory"
+	"weir/provision/kafka/client/adminapi"
 )
 
 func TestThrottles_DeclaredOnesAreNotLeftOver(t *testing.T) {
-	wildcard := map[string]string{broker.LeaderReplicas: "*"}
+	wildcard := map[string]string{adminapi.LeaderReplicas: "*"}
 	c := inventory.Cluster{Topics: []inventory.Topic{{Name: "slow", Config: wildcard}}}
 	s := settings{moving: map[string][]int32{}, topics: map[string]topicSettings{"slow": {effective: wildcard}, "other": {effective: wildcard}}}
 	if got := evalThrottles(c, s); len(got) != 1 || !strings.HasPrefix(got[0].Found, "topic other") {
@@ -22,7 +22,7 @@ func TestThrottles_RateOfARebuildIsNotLeftOver(t *testing.T) {
 	for rebuilding, want := range map[bool]int{true: 1, false: 2} {
 		s := settings{
 			moving: map[string][]int32{}, topics: map[string]topicSettings{"t": {rebuilding: rebuilding}},
-			throttled: map[string][]string{"a": {broker.LeaderRate + "=1", broker.FollowerRate + "=1"}},
+			throttled: map[string][]string{"a": {adminapi.LeaderRate + "=1", adminapi.FollowerRate + "=1"}},
 		}
 		if got := evalThrottles(c, s); len(got) != want {
 			t.Errorf("rebuilding is %t: got %+v, want %d findings", rebuilding, got, want)

@@ -11,10 +11,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/records/recordstest"
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
@@ -39,9 +39,9 @@ func (b busy) DialContext(ctx context.Context, _, _ string) (net.Conn, error) {
 	return nil, context.Cause(ctx)
 }
 
-func busyCluster(t *testing.T, silent string) *connection.Session {
+func busyCluster(t *testing.T, silent string) *opsconn.Session {
 	t.Helper()
-	s, err := connection.Open(t.Context(), article(), connection.Options{OnlySSH: true, Connect: func(_ context.Context, h remote.Host) (connection.Connection, error) {
+	s, err := opsconn.Open(t.Context(), article(), opsconn.Options{OnlySSH: true, Connect: func(_ context.Context, h remote.Host) (opsconn.Connection, error) {
 		return busy{h.Name == silent}, nil
 	}})
 	if err != nil {
@@ -131,7 +131,7 @@ func TestPingBrokers_AvoidsBlamingLiveBroker(t *testing.T) {
 		Name: "c", Machines: []inventory.Machine{{Name: "m", Address: "127.0.0.1"}},
 		Kafka: &inventory.Kafka{Version: "3.9.2", Port: recordstest.Serve(t, recordstest.Log{}), Brokers: map[string]int32{"m": 1}},
 	}
-	s, err := connection.Open(t.Context(), cluster, connection.Options{})
+	s, err := opsconn.Open(t.Context(), cluster, opsconn.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,21 +13,21 @@ import (
 
 	"github.com/IBM/sarama"
 
-	jobs "weir/jobs/cluster"
+	"weir/jobs/kafkaclient"
 	"weir/ops/internal/inspect/verify/report"
-	"weir/provision/broker"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/client/registry"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/demotion"
-	"weir/provision/kafka/registry"
-	"weir/provision/timeout"
+	"weir/provision/kafka/procedure/demotion"
+	"weir/provision/remote/timeout"
 )
 
 const (
 	// ProbeTopic is the topic that verify writes to. The first run creates it, and it is then kept, because
 	// creating and deleting it on every run would load the controller.
-	ProbeTopic = jobs.CheckTopic
+	ProbeTopic = kafkaclient.CheckTopic
 	// probeRetention is used for both retention.ms and segment.ms, because only closed segments are deleted.
 	probeRetention = 10 * time.Minute
 	// probeReplicas is the replication factor if there are enough brokers.
@@ -227,7 +227,7 @@ func probeSettings(replicas int, stamped bool) map[string]string {
 // repairTopicConfig resets any configs that differ from probeSettings, because they were changed manually or
 // set by an older version of weir.
 func (c *checker) repairTopicConfig(ctx context.Context, current topicSettings, replicas int) error {
-	change := broker.Change{Set: probeSettings(replicas, true)}
+	change := adminapi.Change{Set: probeSettings(replicas, true)}
 	maps.DeleteFunc(change.Set, func(k, v string) bool { now, known := current.effective[k]; return !known || now == v })
 	if len(change.Set) == 0 {
 		return nil
@@ -237,7 +237,7 @@ func (c *checker) repairTopicConfig(ctx context.Context, current topicSettings, 
 		return err
 	}
 	_, err = timeout.Bounded(ctx, func() (struct{}, error) {
-		return struct{}{}, broker.AlterViaAnyBroker(client, broker.Topic(ProbeTopic), change)
+		return struct{}{}, adminapi.AlterViaAnyBroker(client, adminapi.Topic(ProbeTopic), change)
 	})
 	return err
 }
@@ -255,7 +255,7 @@ func (c *checker) elect(ctx context.Context, partitions []int32) error {
 		return err
 	}
 	_, err = timeout.Bounded(ctx, func() (struct{}, error) {
-		return struct{}{}, broker.Elect(client, sarama.PreferredElection, map[string][]int32{ProbeTopic: partitions})
+		return struct{}{}, adminapi.Elect(client, sarama.PreferredElection, map[string][]int32{ProbeTopic: partitions})
 	})
 	return err
 }

@@ -12,12 +12,12 @@ import (
 	"weir/jobs/backup/archive"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
-	"weir/provision/broker"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/procedure"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 )
 
 const (
@@ -249,7 +249,7 @@ func evalThrottles(c inventory.Cluster, s settings) (f []report.Finding) {
 	}
 	add := func(machines, of, setting string) {
 		expected := "no throttle, because no reassignment is in progress"
-		if strings.HasPrefix(setting, broker.DiskRate) {
+		if strings.HasPrefix(setting, adminapi.DiskRate) {
 			expected = "no throttle, unless the broker is moving replicas between its log directories"
 		}
 		f = append(f, report.Finding{
@@ -258,7 +258,7 @@ func evalThrottles(c inventory.Cluster, s settings) (f []report.Finding) {
 		})
 	}
 	for _, topic := range slices.Sorted(maps.Keys(s.topics)) {
-		for _, k := range broker.TopicThrottles {
+		for _, k := range adminapi.TopicThrottles {
 			declared := slices.ContainsFunc(c.Topics, func(t inventory.Topic) bool { return t.Name == topic && t.Config[k] != "" })
 			if value := s.topics[topic].effective[k]; value != "" && !declared {
 				add(strings.Join(brokerMachines(c), ", "), "topic "+topic, k+"="+status.Sanitize(value))
@@ -268,7 +268,7 @@ func evalThrottles(c inventory.Cluster, s settings) (f []report.Finding) {
 	rebuilding := s.rebuilding || slices.ContainsFunc(slices.Collect(maps.Values(s.topics)), func(t topicSettings) bool { return t.rebuilding })
 	for _, machine := range slices.Sorted(maps.Keys(s.throttled)) {
 		for _, setting := range s.throttled[machine] {
-			if !rebuilding || !strings.HasPrefix(setting, broker.FollowerRate) {
+			if !rebuilding || !strings.HasPrefix(setting, adminapi.FollowerRate) {
 				add(machine, fmt.Sprintf("broker %d", c.Kafka.Brokers[machine]), setting)
 			}
 		}

@@ -11,10 +11,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
@@ -43,9 +43,9 @@ func runPart(t *testing.T, on remote.Runner, o Options, damage func(*observed), 
 	cluster := article()
 	cluster.Topics = nil
 	cluster.Kafka.Listeners = []inventory.Listener{{Name: "PLAINTEXT", Protocol: "PLAINTEXT", Port: 9092}, {Name: "CONTROLLER", Protocol: "SSL", Port: 9093}}
-	s, err := connection.Open(t.Context(), cluster, connection.Options{
+	s, err := opsconn.Open(t.Context(), cluster, opsconn.Options{
 		Direct:  remotetest.Network{},
-		Connect: func(context.Context, remote.Host) (connection.Connection, error) { return scripted{Runner: on}, nil },
+		Connect: func(context.Context, remote.Host) (opsconn.Connection, error) { return scripted{Runner: on}, nil },
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -137,7 +137,7 @@ func TestAssess_ProbesEachMachineOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var probes atomic.Int32
 		c := article()
-		s, err := connection.Open(t.Context(), c, connection.Options{Direct: remotetest.Network{}, Connect: func(context.Context, remote.Host) (connection.Connection, error) {
+		s, err := opsconn.Open(t.Context(), c, opsconn.Options{Direct: remotetest.Network{}, Connect: func(context.Context, remote.Host) (opsconn.Connection, error) {
 			return scripted{Runner: countingProbes{respondWith(remotetest.Exit(1, "cannot fork")), &probes}}, nil
 		}})
 		if err != nil {

@@ -12,13 +12,13 @@ import (
 
 	"weir/ops/internal/components"
 	"weir/ops/internal/components/descriptor"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/procedure"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 // RunLimit bounds a whole run, so that the command finishes within 30 s. An operator is waiting, and a server
@@ -34,7 +34,7 @@ type Options struct {
 	// request by the same factor.
 	Timeout time.Duration
 	// Archives lets Kafka's tools write a class archive. This delays their exit by two or three seconds once,
-	// and halves their startup time afterwards. See connection.ToolArchive.
+	// and halves their startup time afterwards. See opsconn.ToolArchive.
 	Archives bool
 	// Crashes must be shared by the runs of a retry loop. If it is nil, the run keeps a separate history.
 	Crashes *CrashHistory
@@ -171,7 +171,7 @@ func Names() []string {
 
 // checker holds the cluster under test and the state that the checks share.
 type checker struct {
-	*connection.Session
+	*opsconn.Session
 	cluster inventory.Cluster
 	// ctx is the context of the whole run. It bounds the queries that checks share.
 	ctx context.Context
@@ -205,7 +205,7 @@ type checker struct {
 
 // Run checks a cluster. If Options.Timeout elapses or ctx is done first, it returns the findings collected so
 // far.
-func Run(ctx context.Context, s *connection.Session, o Options) report.Report {
+func Run(ctx context.Context, s *opsconn.Session, o Options) report.Report {
 	if err := o.Validate(); err != nil {
 		return report.Report{Cluster: s.Cluster.Name, Started: time.Now().UTC(), Checks: []report.Result{}, Error: err.Error(), Usage: true}
 	}
@@ -219,7 +219,7 @@ func Run(ctx context.Context, s *connection.Session, o Options) report.Report {
 }
 
 // newChecker starts the timeout of a run.
-func newChecker(ctx context.Context, s *connection.Session, o Options) (*checker, context.CancelFunc) {
+func newChecker(ctx context.Context, s *opsconn.Session, o Options) (*checker, context.CancelFunc) {
 	limit := cmp.Or(o.Timeout, timeout.Scaled(ctx, RunLimit))
 	timeoutFactor := max(timeout.Factor(ctx), limit.Seconds()/RunLimit.Seconds())
 	limited, cancel := context.WithTimeout(timeout.With(ctx, timeoutFactor), limit)

@@ -9,12 +9,12 @@ import (
 	"strings"
 	"time"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
-	"weir/provision/journal"
-	"weir/provision/parallel"
-	"weir/provision/phrase"
+	"weir/provision/machine/journal"
+	"weir/provision/message/phrase"
 	"weir/provision/remote"
+	"weir/provision/remote/parallel"
 )
 
 const (
@@ -52,11 +52,11 @@ type Options struct {
 }
 
 // Run runs a command on all given machines concurrently and returns the outcomes in the same order.
-func Run(ctx context.Context, s *connection.Session, machines []string, o Options) []Outcome {
+func Run(ctx context.Context, s *opsconn.Session, machines []string, o Options) []Outcome {
 	return parallel.Map(machines, func(m string) Outcome { return runOne(ctx, s, m, o) })
 }
 
-func runOne(ctx context.Context, s *connection.Session, machine string, o Options) Outcome {
+func runOne(ctx context.Context, s *opsconn.Session, machine string, o Options) Outcome {
 	journal.Record(ctx, s.On(machine), o.Action)
 	began := time.Now()
 	ctx, cancel := context.WithTimeoutCause(ctx, o.Timeout, fmt.Errorf("timed out after %v", o.Timeout))

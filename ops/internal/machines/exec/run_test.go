@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
 	"weir/provision/remote"
@@ -17,7 +17,7 @@ import (
 
 // threeMachines returns a session with three machines: two with a real shell and SSH server, and one that is
 // unreachable.
-func threeMachines(t *testing.T) *connection.Session {
+func threeMachines(t *testing.T) *opsconn.Session {
 	t.Helper()
 	c := inventory.Cluster{Name: "test"}
 	for _, name := range []string{"a", "b"} {
@@ -26,7 +26,7 @@ func threeMachines(t *testing.T) *connection.Session {
 	gone := c.Machines[1].Host
 	gone.Name, gone.Port = "gone", child.Port(t)
 	c.Machines = append(c.Machines, inventory.Machine{Name: "gone", Host: gone})
-	s, err := connection.Open(t.Context(), c, connection.Options{})
+	s, err := opsconn.Open(t.Context(), c, opsconn.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 )
 
 // window is how long entries are buffered so that older entries from other machines can be sorted in. journald
@@ -19,7 +19,7 @@ var ErrNoMachinesLeft = errors.New("no machines left to follow")
 // Follow calls show for each new entry until ctx is done. Entries that arrive within the same short window are
 // sorted by time. If a machine's journal ends, Follow calls lost and continues with the others. If none remain,
 // it returns ErrNoMachinesLeft.
-func Follow(ctx context.Context, s *connection.Session, q Query, show func(Entry), lost func(Failure)) error {
+func Follow(ctx context.Context, s *opsconn.Session, q Query, show func(Entry), lost func(Failure)) error {
 	entries := make(chan Entry)
 	ends := make(chan Failure)
 	active := 0

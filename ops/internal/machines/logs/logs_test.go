@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
@@ -76,14 +76,14 @@ func (connectionResult) DialContext(context.Context, string, string) (net.Conn, 
 	return nil, errors.New("nowhere")
 }
 
-func session(t *testing.T, responses map[string]remotetest.Responder) *connection.Session {
+func session(t *testing.T, responses map[string]remotetest.Responder) *opsconn.Session {
 	t.Helper()
 	c := inventory.Cluster{Name: "test", Kafka: &inventory.Kafka{Unit: "weir-kafka.service", Brokers: map[string]int32{}}}
 	for _, m := range []string{"a", "b", "c"} {
 		c.Machines = append(c.Machines, inventory.Machine{Name: m, Host: remote.Host{Name: m}})
 		c.Kafka.Brokers[m] = 1
 	}
-	s, err := connection.Open(t.Context(), c, connection.Options{Connect: func(_ context.Context, h remote.Host) (connection.Connection, error) {
+	s, err := opsconn.Open(t.Context(), c, opsconn.Options{Connect: func(_ context.Context, h remote.Host) (opsconn.Connection, error) {
 		return connectionResult{remotetest.New(h.Name).On(remotetest.Any(), responses[h.Name])}, nil
 	}})
 	if err != nil {

@@ -9,13 +9,13 @@ import (
 	"strings"
 	"time"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/date"
-	"weir/provision/catalog"
+	"weir/ops/internal/opsconn"
+	"weir/provision/component/catalog"
 	"weir/provision/inventory"
-	"weir/provision/parallel"
 	"weir/provision/remote"
-	"weir/provision/timeout"
+	"weir/provision/remote/parallel"
+	"weir/provision/remote/timeout"
 )
 
 const (
@@ -75,7 +75,7 @@ func Services(c inventory.Cluster, machines []string) []string {
 
 // Read reads from all machines concurrently. It returns the entries in time order, the machines whose output
 // was truncated to Lines, and the machines that failed.
-func Read(ctx context.Context, s *connection.Session, q Query) (all []Entry, truncated []string, failed []Failure) {
+func Read(ctx context.Context, s *opsconn.Session, q Query) (all []Entry, truncated []string, failed []Failure) {
 	read, errs := parallel.Try(q.Machines, func(m string) (entries []Entry, err error) {
 		ctx, cancel := timeout.Limit(ctx, readTimeout)
 		defer cancel()
@@ -97,7 +97,7 @@ func Read(ctx context.Context, s *connection.Session, q Query) (all []Entry, tru
 }
 
 // read calls fn for each journal entry of one machine.
-func (q Query) read(ctx context.Context, s *connection.Session, machine string, follow bool, fn func(Entry)) error {
+func (q Query) read(ctx context.Context, s *opsconn.Session, machine string, follow bool, fn func(Entry)) error {
 	units := q.Units(machine)
 	if len(units) == 0 {
 		return nil

@@ -11,11 +11,11 @@ import (
 	"strconv"
 
 	"weir/ops/internal/ui/table"
-	"weir/provision/hint"
 	"weir/provision/inventory"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/demotion"
-	"weir/provision/phrase"
+	"weir/provision/kafka/procedure/demotion"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 )
 
 // Document is the result of enabling or disabling maintenance, or in a dry run, the expected result. Its JSON form is stable:

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/storage"
+	"weir/provision/kafka/data/storage"
 )
 
 // copies describes the other replicas of the partitions on the broker's disks at one moment.

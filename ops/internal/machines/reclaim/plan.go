@@ -11,15 +11,15 @@ import (
 	"slices"
 	"strings"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/status"
-	"weir/ops/internal/machines/roll"
-	"weir/provision/hint"
+	"weir/ops/internal/machines/rollcmd"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/storage"
-	"weir/provision/mount"
-	"weir/provision/phrase"
+	"weir/provision/kafka/data/storage"
+	"weir/provision/machine/mount"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 )
 
 // minGain is the number of bytes by which a replica must exceed its leader to be worth replicating again.
@@ -27,8 +27,8 @@ const minGain = 1 << 20
 
 // Broker is the broker whose disks are full.
 type Broker struct {
-	Session *connection.Session
-	Gates   *roll.Brokers
+	Session *opsconn.Session
+	Gates   *rollcmd.Brokers
 	Machine string
 }
 

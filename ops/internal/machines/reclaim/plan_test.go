@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/storage"
+	"weir/provision/kafka/data/storage"
 )
 
 // oneCopy returns broker 3's view of partition t-0, which brokers 1 and 2 have in sync.

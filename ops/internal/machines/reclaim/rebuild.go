@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
-	"weir/ops/internal/machines/roll"
+	"weir/ops/internal/machines/rollcmd"
+	"weir/provision/fleet/rollout"
 	"weir/provision/machine"
-	"weir/provision/rollout"
 )
 
 // throttle prepares the rebuild of the stopped broker's missing replicas.
@@ -29,7 +29,7 @@ func (b Broker) Rebuilding(ctx context.Context) bool {
 }
 
 // Resume waits until the running broker is in sync, and removes its throttle.
-func (b Broker) Resume(ctx context.Context, observers roll.Observers) error {
+func (b Broker) Resume(ctx context.Context, observers rollcmd.Observers) error {
 	b.throttle(ctx, observers.Step)
 	return rollout.Run(ctx, rollout.Rollout{Observe: observers.Gate, Healthy: func(ctx context.Context) error {
 		if err := b.Gates.InSync(ctx, b.Machine); err != nil {

@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"time"
 
-	"weir/ops/internal/machines/roll"
-	"weir/provision/kafka/storage"
+	"weir/ops/internal/machines/rollcmd"
+	"weir/provision/fleet/rollout"
+	"weir/provision/kafka/data/storage"
 	"weir/provision/machine"
-	"weir/provision/phrase"
-	"weir/provision/rollout"
-	"weir/provision/timeout"
+	"weir/provision/message/phrase"
+	"weir/provision/remote/timeout"
 )
 
 // fenceTimeout is how long a stopped broker may stay registered. A crashed broker's session expires after 9 s in KRaft mode,
@@ -20,7 +20,7 @@ const fenceTimeout = time.Minute
 
 // Run stops the broker, checks the other replicas again, deletes the planned ones, starts the broker, and waits until it is in
 // sync. The caller must hold the machine's lock. An interruption leaves a broker that is safe to start.
-func (b Broker) Run(ctx context.Context, p Plan, observers roll.Observers) error {
+func (b Broker) Run(ctx context.Context, p Plan, observers rollcmd.Observers) error {
 	if !p.Restarts() {
 		return b.deleteStrays(ctx, p.StrayDeletions(), false)
 	}
@@ -33,7 +33,7 @@ func (b Broker) Run(ctx context.Context, p Plan, observers roll.Observers) error
 		Before: b.Gates.Roll.CanStop,
 		Switch: func(ctx context.Context, _ string) error { return b.replace(ctx, p, observers.Step) },
 		After: func(ctx context.Context, name string) error {
-			return roll.FailFast(ctx, b.Session, name, b.disk().Unit, b.Gates.InSync(ctx, name))
+			return rollcmd.FailFast(ctx, b.Session, name, b.disk().Unit, b.Gates.InSync(ctx, name))
 		},
 		Healthy: b.finish,
 		Observe: observers.Gate,

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"slices"
 
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/storage"
+	"weir/provision/kafka/data/storage"
 )
 
 // Stray is a stray directory, compared with the rest of the cluster.
@@ -33,7 +33,7 @@ func (b Broker) queryStrays(ctx context.Context, v cluster.View) (all []Stray, _
 	found, err := b.disk().DescribeStrays(ctx)
 	for _, s := range found {
 		all = append(all, Stray{s, checkStray(s, v, func(p cluster.Partition) (bool, error) {
-			return broker.HasLog(ctx, b.Session.Access(), v.Brokers[p.Leader], p.Key(), s.Epoch, s.End)
+			return adminapi.HasLog(ctx, b.Session.Access(), v.Brokers[p.Leader], p.Key(), s.Epoch, s.End)
 		})})
 	}
 	return all, err

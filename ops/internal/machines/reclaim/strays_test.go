@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/storage"
+	"weir/provision/kafka/data/storage"
 )
 
 func TestCheckStray(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 
 	"weir/ops/internal/ui/table"
 	"weir/provision/kafka/cluster"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 )
 
 // maxKeptShown is the number of kept replicas that a plan shows for each disk.

@@ -9,16 +9,16 @@ import (
 	"strings"
 	"time"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/group"
 	"weir/ops/internal/topics/topic"
 	"weir/ops/internal/ui/table"
-	"weir/provision/hint"
+	"weir/provision/fleet/rollout"
 	"weir/provision/kafka/cluster"
-	"weir/provision/phrase"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 	"weir/provision/remote"
-	"weir/provision/rollout"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 const (
@@ -38,7 +38,7 @@ type consumers struct {
 }
 
 // queryConsumers returns the groups that it could read, with an error if there may be others.
-func queryConsumers(ctx context.Context, s *connection.Session, name string) (consumers, error) {
+func queryConsumers(ctx context.Context, s *opsconn.Session, name string) (consumers, error) {
 	c := consumers{topic: name, first: map[int32]int64{}}
 	view, err := s.View(ctx)
 	if err != nil {
@@ -76,7 +76,7 @@ func (c consumers) position(g group.Description) (committed, behind int) {
 }
 
 // GroupWarning describes the effect of the plan on the consumer groups, or is empty if it affects none.
-func (p Plan) GroupWarning(ctx context.Context, s *connection.Session) string {
+func (p Plan) GroupWarning(ctx context.Context, s *opsconn.Session) string {
 	ctx, cancel := timeout.Limit(ctx, planGroupsTimeout)
 	defer cancel()
 	c, err := queryConsumers(ctx, s, p.Topic)
@@ -112,7 +112,7 @@ func (p Plan) groupWarning(c consumers, complete bool) string {
 
 // GroupResets returns a warning, with its command, for each group that is behind the start of a topic. If deleted is true, it also
 // names the active groups, whose consumers may have skipped ahead already. It needs running brokers.
-func GroupResets(ctx context.Context, s *connection.Session, name string, deleted bool) []string {
+func GroupResets(ctx context.Context, s *opsconn.Session, name string, deleted bool) []string {
 	var c consumers
 	err := rollout.Wait(ctx, timeout.Scaled(ctx, loadGroupsTimeout), func(ctx context.Context) error {
 		now, err := queryConsumers(ctx, s, name)

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"weir/ops/internal/topics/group"
-	"weir/provision/kafka/storage"
+	"weir/provision/kafka/data/storage"
 )
 
 // groupAt returns an inactive group with the given offsets on the partitions of topic logs.

@@ -16,16 +16,16 @@ import (
 	"slices"
 	"strings"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/status"
-	"weir/provision/hint"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/storage"
-	"weir/provision/mount"
-	"weir/provision/parallel"
+	"weir/provision/kafka/data/storage"
+	"weir/provision/machine/mount"
+	"weir/provision/message/hint"
 	"weir/provision/remote"
+	"weir/provision/remote/parallel"
 )
 
 // Manual is the section that describes the recovery.
@@ -57,12 +57,12 @@ type node struct {
 var servers = []string{inventory.ZooKeeperService, inventory.ControllerService, inventory.KafkaService}
 
 // Inspect measures the disks and their replicas. It changes nothing, and needs no running broker.
-func Inspect(ctx context.Context, s *connection.Session) (Cluster, error) {
+func Inspect(ctx context.Context, s *opsconn.Session) (Cluster, error) {
 	return inspect(ctx, s.Cluster, viewOf(ctx, s), status.Machines(ctx, s), func(name string) remote.Runner { return s.On(name) })
 }
 
 // viewOf returns the cluster's metadata. It has no brokers unless there is a controller, without which it may be stale.
-func viewOf(ctx context.Context, s *connection.Session) cluster.View {
+func viewOf(ctx context.Context, s *opsconn.Session) cluster.View {
 	if v, err := s.AnyMetadata(ctx); err == nil && v.Controller >= 0 {
 		return v
 	}

@@ -8,13 +8,13 @@ import (
 	"strings"
 
 	"weir/ops/internal/inspect/status"
-	"weir/provision/hint"
 	"weir/provision/inventory"
-	"weir/provision/kafka/internaltopic"
-	"weir/provision/kafka/storage"
-	"weir/provision/mount"
-	"weir/provision/parallel"
-	"weir/provision/phrase"
+	"weir/provision/kafka/data/internaltopic"
+	"weir/provision/kafka/data/storage"
+	"weir/provision/machine/mount"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
+	"weir/provision/remote/parallel"
 )
 
 // Request chooses the records to delete. The zero value deletes none, and only releases the reserves.

@@ -10,22 +10,22 @@ import (
 
 	"github.com/cenkalti/backoff/v5"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/status"
-	"weir/ops/internal/machines/roll"
+	"weir/ops/internal/machines/rollcmd"
+	"weir/ops/internal/opsconn"
+	"weir/provision/fleet/rollout"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/storage"
+	"weir/provision/kafka/data/storage"
 	"weir/provision/machine"
-	"weir/provision/parallel"
-	"weir/provision/phrase"
-	"weir/provision/rollout"
+	"weir/provision/message/phrase"
+	"weir/provision/remote/parallel"
 )
 
 // Run frees the disks, starts the servers, waits until the brokers are in sync, and restores the reserves. It returns a
 // description of each reserve for which there is no room yet. The caller must hold the locks of [Plan.Machines].
-func (p Plan) Run(ctx context.Context, s *connection.Session, gates *roll.Brokers, observers roll.Observers) (missing []string, err error) {
+func (p Plan) Run(ctx context.Context, s *opsconn.Session, gates *rollcmd.Brokers, observers rollcmd.Observers) (missing []string, err error) {
 	now, err := Inspect(ctx, s)
 	if err == nil {
 		err = p.checkStillNeeded(now)
@@ -140,14 +140,14 @@ func (p Plan) start(ctx context.Context, report func(machine.Event)) error {
 }
 
 // checkRejoined returns nil once every broker is in sync. Only a broker that the plan has started counts its crashes from zero.
-func (p Plan) checkRejoined(ctx context.Context, s *connection.Session, gates *roll.Brokers) error {
+func (p Plan) checkRejoined(ctx context.Context, s *opsconn.Session, gates *rollcmd.Brokers) error {
 	gates.TrackCatchUp(ctx)
 	var errs []error
 	for _, ch := range p.changes {
 		switch {
 		case ch.broker == nil:
 		case slices.Contains(ch.start, ch.broker.Unit):
-			errs = append(errs, roll.FailFast(ctx, s, ch.Name, ch.broker.Unit, gates.InSync(ctx, ch.Name)))
+			errs = append(errs, rollcmd.FailFast(ctx, s, ch.Name, ch.broker.Unit, gates.InSync(ctx, ch.Name)))
 		default:
 			errs = append(errs, gates.InSync(ctx, ch.Name))
 		}

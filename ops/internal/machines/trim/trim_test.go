@@ -20,9 +20,9 @@ import (
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/storage"
+	"weir/provision/kafka/data/storage"
 	"weir/provision/machine"
-	"weir/provision/mount"
+	"weir/provision/machine/mount"
 	"weir/provision/remote"
 )
 

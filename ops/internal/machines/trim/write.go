@@ -12,8 +12,8 @@ import (
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
-	"weir/provision/kafka/storage"
-	"weir/provision/phrase"
+	"weir/provision/kafka/data/storage"
+	"weir/provision/message/phrase"
 )
 
 // maxTopicsShown is the number of topics that [Cluster.WriteTopics] shows.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 )
 
 // cluster is the committed content of the metadata log, and the state of the active controller.
@@ -41,7 +41,7 @@ type configKey struct{ resource, name string }
 // replicaKey identifies a replica of the metadata log (KIP-853).
 type replicaKey struct {
 	id        int32
-	directory broker.DirectoryID
+	directory adminapi.DirectoryID
 }
 
 // voter is a member of the voter set.
@@ -66,7 +66,7 @@ type registration struct {
 type logDir struct {
 	cluster   string
 	node      int32
-	directory broker.DirectoryID
+	directory adminapi.DirectoryID
 	// fromZooKeeper is true if meta.properties has version 0, as a broker in ZooKeeper mode writes it.
 	fromZooKeeper bool
 	// initialVoters and levels are the bootstrap metadata.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 )
 
 // demotionRecord matches the broker and the kind in both formats of a demotion's record.
@@ -21,7 +21,7 @@ func (s *state) defaultConfigs() (all []kmsg.DescribeConfigsResponseResourceConf
 			continue
 		}
 		config := kmsg.DescribeConfigsResponseResourceConfig{Name: key.name, Value: &value, Source: kmsg.ConfigSourceDynamicDefaultBrokerConfig}
-		if strings.HasPrefix(key.name, broker.LegacyDemotionPrefix) {
+		if strings.HasPrefix(key.name, adminapi.LegacyDemotionPrefix) {
 			config.Value, config.IsSensitive = nil, true
 		}
 		all = append(all, config)

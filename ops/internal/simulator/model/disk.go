@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"weir/provision/kafka"
-	"weir/provision/layout"
-	"weir/provision/mount"
+	"weir/provision/machine/layout"
+	"weir/provision/machine/mount"
 )
 
 // defaultCapacity is the size of a disk in bytes, unless a scenario replaces or fills it.

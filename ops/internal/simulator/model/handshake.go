@@ -5,7 +5,7 @@ import (
 	"crypto/x509"
 	"net"
 
-	"weir/provision/broker/login"
+	"weir/provision/kafka/client/login"
 	"weir/provision/remote/remotetest"
 )
 

@@ -10,10 +10,10 @@ import (
 	"strings"
 	"time"
 
-	"weir/provision/broker"
-	"weir/provision/configdef"
 	"weir/provision/kafka"
-	"weir/provision/properties"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/configdef"
+	"weir/provision/machine/properties"
 )
 
 // nodeUnits lists the units that can run Kafka.
@@ -157,11 +157,11 @@ func versionOf(release string) string {
 }
 
 // features caches the result of supportedLevels.
-var features = newCache[string, map[string]broker.Levels]()
+var features = newCache[string, map[string]adminapi.Levels]()
 
 // supportedLevels returns the feature levels that a Kafka version supports.
-func supportedLevels(version string) map[string]broker.Levels {
-	return features.get(version, func() map[string]broker.Levels {
+func supportedLevels(version string) map[string]adminapi.Levels {
+	return features.get(version, func() map[string]adminapi.Levels {
 		v, _ := kafka.LookUp(version)
 		return v.Levels
 	})

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"weir/provision/kafka"
-	"weir/provision/kafka/quorum/quorumtest"
+	"weir/provision/kafka/procedure/quorum/quorumtest"
 )
 
 // leader returns the active controller, or nil.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 )
 
 // Kafka's error codes for reassignments.
@@ -82,7 +82,7 @@ func (c call) alterReassignments(r *kmsg.AlterPartitionAssignmentsRequest) kmsg.
 // in ZooKeeper mode if it already has the replica (KafkaController.validateReplicas).
 func (s *state) accepts(target, current []int32) bool {
 	return !slices.ContainsFunc(target, func(id int32) bool {
-		return s.cluster.brokers[id] == nil && (s.kraftControls() || !slices.Contains(current, id)) || s.brokerConfig(id, broker.Cordoned) != ""
+		return s.cluster.brokers[id] == nil && (s.kraftControls() || !slices.Contains(current, id)) || s.brokerConfig(id, adminapi.Cordoned) != ""
 	})
 }
 
@@ -147,7 +147,7 @@ func (s *state) endReassignment(p *partition, dropped []int32) {
 
 // topicConfigs returns the settings that are set on a topic.
 func (c call) topicConfigs(topic string) (all []kmsg.DescribeConfigsResponseResourceConfig) {
-	for _, name := range broker.TopicThrottles {
+	for _, name := range adminapi.TopicThrottles {
 		value, set := c.cluster.configs[configKey{topic, name}]
 		source := map[bool]kmsg.ConfigSource{true: kmsg.ConfigSourceDynamicTopicConfig, false: kmsg.ConfigSourceDefaultConfig}[set]
 		all = append(all, kmsg.DescribeConfigsResponseResourceConfig{Name: name, Value: &value, Source: source})
@@ -156,7 +156,7 @@ func (c call) topicConfigs(topic string) (all []kmsg.DescribeConfigsResponseReso
 }
 
 func isThrottle(name string) bool {
-	return strings.Contains(name, ".throttled.") || name == broker.Cordoned || name == broker.MaintenanceCordon || name == broker.RebuildRate
+	return strings.Contains(name, ".throttled.") || name == adminapi.Cordoned || name == adminapi.MaintenanceCordon || name == adminapi.RebuildRate
 }
 
 // orderThrottles gives the throttles of each broker and topic their own instant, as [connection.takeTurn] does for
@@ -176,7 +176,7 @@ func (w *World) Throttles() (all []string) {
 	defer w.mu.Unlock()
 	for key := range maps.Keys(w.cluster.configs) {
 		id, isTopic := strconv.Atoi(key.resource)
-		if (key.name == broker.Cordoned || key.name == broker.MaintenanceCordon) && slices.Contains(w.demoted("maintenance"), int32(id)) {
+		if (key.name == adminapi.Cordoned || key.name == adminapi.MaintenanceCordon) && slices.Contains(w.demoted("maintenance"), int32(id)) {
 			continue
 		}
 		if isThrottle(key.name) && (isTopic != nil || w.cluster.brokers[int32(id)] != nil) {

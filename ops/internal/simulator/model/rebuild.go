@@ -6,14 +6,14 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 )
 
 // throttled reports whether a follower's fetches are limited, by its own rate or by the cluster-wide one.
 func (s *state) throttled(p *partition, id int32) bool {
-	list := strings.Split(s.cluster.configs[configKey{p.topic, broker.FollowerReplicas}], ",")
-	return cmp.Or(s.brokerConfig(id, broker.FollowerRate), s.cluster.configs[configKey{"", broker.FollowerRate}]) != "" &&
-		(slices.Contains(list, fmt.Sprint(p.index, ":", id)) || list[0] == broker.AllReplicas)
+	list := strings.Split(s.cluster.configs[configKey{p.topic, adminapi.FollowerReplicas}], ",")
+	return cmp.Or(s.brokerConfig(id, adminapi.FollowerRate), s.cluster.configs[configKey{"", adminapi.FollowerRate}]) != "" &&
+		(slices.Contains(list, fmt.Sprint(p.index, ":", id)) || list[0] == adminapi.AllReplicas)
 }
 
 // UnthrottledStart describes a broker that the mutation has started in a running cluster, if it lacks a replica that is
@@ -37,7 +37,7 @@ func (w *World) RebuildSettings() (all []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for key, value := range w.cluster.configs {
-		if strings.Contains(value, broker.RebuildMarker) || strings.Contains(key.name, "-rebuild-") {
+		if strings.Contains(value, adminapi.RebuildMarker) || strings.Contains(key.name, "-rebuild-") {
 			all = append(all, key.name+" on "+cmp.Or(key.resource, "all brokers"))
 		}
 	}

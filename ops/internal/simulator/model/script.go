@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"weir/provision/journal"
 	"weir/provision/kafka"
+	"weir/provision/machine/journal"
 	"weir/provision/remote"
 )
 

@@ -11,9 +11,9 @@ import (
 	"strconv"
 	"strings"
 
-	"weir/provision/broker"
 	"weir/provision/kafka"
-	"weir/provision/kafka/quorum/quorumtest"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/procedure/quorum/quorumtest"
 )
 
 // This file has the scripts of package storage. A node has one log directory, which never moves.
@@ -171,7 +171,7 @@ func parseVoters(list string) (all []voter) {
 		text, rest, _ := strings.Cut(entry, "@")
 		id, _ := strconv.Atoi(text)
 		at := strings.LastIndexByte(rest, ':')
-		directory, _ := broker.ParseDirectoryID(rest[at+1:])
+		directory, _ := adminapi.ParseDirectoryID(rest[at+1:])
 		all = append(all, voter{replicaKey{int32(id), directory}, []listener{listenerAt("", rest[:at])}})
 	}
 	return all

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"slices"
 
-	"weir/provision/kafka/quorum/quorumtest"
+	"weir/provision/kafka/procedure/quorum/quorumtest"
 )
 
 // checkTransition compares a step that is about to happen with the rules of the enumeration in package quorum.

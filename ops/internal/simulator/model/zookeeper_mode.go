@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"time"
 
-	"weir/provision/kafka/registry/registrytest"
+	"weir/provision/kafka/client/registry/registrytest"
 )
 
 // This file has the brokers in ZooKeeper mode. They share the partitions and registrations of [cluster] with KRaft, so

@@ -13,8 +13,8 @@ import (
 
 	"software.sslmate.com/src/go-pkcs12"
 
-	"weir/provision/certificate"
-	"weir/provision/hint"
+	"weir/provision/kafka/security/certificate"
+	"weir/provision/message/hint"
 )
 
 // The files of an mTLS user.

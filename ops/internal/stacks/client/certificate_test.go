@@ -10,7 +10,7 @@ import (
 
 	"software.sslmate.com/src/go-pkcs12"
 
-	"weir/provision/certificate"
+	"weir/provision/kafka/security/certificate"
 )
 
 func must[T any](value T, err error) func(*testing.T) T {

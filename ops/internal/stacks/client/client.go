@@ -14,8 +14,8 @@ import (
 
 	"github.com/google/renameio/v2"
 
-	"weir/provision/certificate"
 	"weir/provision/inventory"
+	"weir/provision/kafka/security/certificate"
 )
 
 // Client holds the values from which a user's client files are generated.

@@ -11,13 +11,13 @@ import (
 	"testing"
 	"time"
 
-	"weir/provision/broker"
-	"weir/provision/certificate"
+	"weir/provision/fleet/rollout"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/kafkatest"
-	"weir/provision/rollout"
+	"weir/provision/kafka/security/certificate"
 	"weir/testenv/golden"
 )
 
@@ -142,7 +142,7 @@ func TestExamples_RunAgainstSecuredBroker_WithJVM(t *testing.T) {
 			c.Bootstrap = []string{b.Passwords}
 			must(b.Admin.SetPassword(t.Context(), "shop", access.Password{Mechanism: c.Mechanism, Text: c.Password}))
 			must(rollout.Wait(t.Context(), time.Minute, func(ctx context.Context) error {
-				return b.Admin.Access().LogIn(ctx, b.Passwords, broker.Login{User: "shop", Password: c.Password, Mechanism: c.Mechanism, Authority: b.CA})
+				return b.Admin.Access().LogIn(ctx, b.Passwords, adminapi.Login{User: "shop", Password: c.Password, Mechanism: c.Mechanism, Authority: b.CA})
 			}, nil))
 		}
 		_, err := c.Write()

@@ -19,11 +19,11 @@ import (
 
 	"weir/infra/stack"
 	"weir/ops/internal/stacks/client"
-	"weir/provision/broker"
+	"weir/provision/fleet/rollout"
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/kafkatest"
-	"weir/provision/rollout"
 	"weir/testenv/child"
 )
 
@@ -95,7 +95,7 @@ func (n neighbors) declare(t *testing.T, sections string) {
 		require(t, n.Admin.Create(ctx, kafka.Topic{Name: topic.Name, Partitions: topic.Partitions, ReplicationFactor: topic.ReplicationFactor, Config: topic.Config}))
 	}
 	for _, u := range c.Inventory(n.dir).Users {
-		login := broker.Login{User: u.Name, Password: access.NewPassword(), Mechanism: access.SCRAM512, Authority: n.CA}
+		login := adminapi.Login{User: u.Name, Password: access.NewPassword(), Mechanism: access.SCRAM512, Authority: n.CA}
 		require(t, n.Admin.ChangeRules(ctx, access.Principal(u.Name), access.Batch{ACLs: u.ACLs}))
 		require(t, n.Admin.SetPassword(ctx, u.Name, access.Password{Mechanism: login.Mechanism, Text: login.Password}))
 		require(t, rollout.Wait(ctx, time.Minute, func(ctx context.Context) error { return n.Admin.Access().LogIn(ctx, n.Passwords, login) }, nil))

@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 )
 
 const (

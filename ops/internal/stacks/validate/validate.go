@@ -14,7 +14,7 @@ import (
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/ui/table"
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 	"weir/provision/problem"
 )
 

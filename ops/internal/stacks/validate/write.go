@@ -9,7 +9,7 @@ import (
 	"weir/infra/stack"
 	"weir/ops/internal/ui/markdown"
 	"weir/ops/internal/ui/table"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 )
 
 // caveat ends every summary.

@@ -14,10 +14,10 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
-	"weir/provision/broker"
 	"weir/provision/kafka"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
 )
 
@@ -47,28 +47,28 @@ type Subject struct {
 
 func (s Subject) String() string { return s.resource().String() }
 
-func (s Subject) resource() broker.Subject {
+func (s Subject) resource() adminapi.Subject {
 	switch {
 	case s.Topic:
-		return broker.Topic(s.Name)
+		return adminapi.Topic(s.Name)
 	case s.Name == "":
-		return broker.AllBrokers()
+		return adminapi.AllBrokers()
 	}
-	return broker.OneBroker(s.Broker)
+	return adminapi.OneBroker(s.Broker)
 }
 
 // query sends a request to the broker that the subject names, or to any broker for topics and cluster-wide
 // defaults.
-func query[T any](ctx context.Context, s *connection.Session, view cluster.View, subject Subject, f func(*sarama.Broker) (T, error)) (T, error) {
+func query[T any](ctx context.Context, s *opsconn.Session, view cluster.View, subject Subject, f func(*sarama.Broker) (T, error)) (T, error) {
 	if subject.Topic || subject.Name == "" {
-		return connection.QueryAny(ctx, s, view.Brokers, f)
+		return opsconn.QueryAny(ctx, s, view.Brokers, f)
 	}
 	address, registered := view.Brokers[subject.Broker]
 	if !registered {
 		var none T
 		return none, fmt.Errorf("broker %d is not registered; registered brokers: %v", subject.Broker, slices.Sorted(maps.Keys(view.Brokers)))
 	}
-	return connection.Query(ctx, s, address, f)
+	return opsconn.Query(ctx, s, address, f)
 }
 
 // ErrNoSetting is returned for a config name that is misspelled or belongs to another Kafka version.
@@ -76,7 +76,7 @@ var ErrNoSetting = errors.New("has no setting")
 
 // Get returns the named configs of a subject, or all configs if no names are given, sorted by name. It returns
 // ErrNoSetting for an unknown name.
-func Get(ctx context.Context, s *connection.Session, subject Subject, names ...string) ([]Setting, error) {
+func Get(ctx context.Context, s *opsconn.Session, subject Subject, names ...string) ([]Setting, error) {
 	view, err := s.View(ctx)
 	if err != nil {
 		return nil, err
@@ -85,7 +85,7 @@ func Get(ctx context.Context, s *connection.Session, subject Subject, names ...s
 		return nil, view.NoTopic(subject.Name)
 	}
 	entries, err := query(ctx, s, view, subject, func(b *sarama.Broker) ([]*sarama.ConfigEntry, error) {
-		return broker.SettingsOf(b, subject.resource(), names...)
+		return adminapi.SettingsOf(b, subject.resource(), names...)
 	})
 	if err != nil {
 		return nil, fmt.Errorf("read settings of %s: %w", subject, err)
@@ -110,7 +110,7 @@ func Get(ctx context.Context, s *connection.Session, subject Subject, names ...s
 
 // dynamicOnly lists the broker configs that Kafka reports only when they are set, and then wrongly marks as
 // read-only (see DynamicConfig.Broker).
-var dynamicOnly = append(slices.Clone(broker.BrokerThrottles), broker.Cordoned)
+var dynamicOnly = append(slices.Clone(adminapi.BrokerThrottles), adminapi.Cordoned)
 
 // sources maps Kafka's config sources to the names used in output.
 var sources = map[sarama.ConfigSource]string{
@@ -144,13 +144,13 @@ type DynamicSetting struct {
 // Undeclared lists the dynamic broker configs that are not declared in the stack file. declared holds each
 // broker's server.properties by broker ID; see [kafka.Dynamic]. It omits the configs that weir and Kafka set
 // themselves: reassignment throttles and the cluster-wide min.insync.replicas.
-func Undeclared(ctx context.Context, s *connection.Session, declared map[int32]map[string]string) (all []DynamicSetting, err error) {
+func Undeclared(ctx context.Context, s *opsconn.Session, declared map[int32]map[string]string) (all []DynamicSetting, err error) {
 	view, err := s.View(ctx)
 	if err != nil {
 		return nil, err
 	}
-	responses, failed := connection.QueryAll(ctx, s, view.Brokers, func(id int32, b *sarama.Broker) ([]*sarama.ConfigEntry, error) {
-		return broker.SettingsOf(b, broker.OneBroker(id))
+	responses, failed := opsconn.QueryAll(ctx, s, view.Brokers, func(id int32, b *sarama.Broker) ([]*sarama.ConfigEntry, error) {
+		return adminapi.SettingsOf(b, adminapi.OneBroker(id))
 	})
 	for _, id := range slices.Sorted(maps.Keys(responses)) {
 		for _, one := range undeclaredOf(id, responses[id], declared[id]) {
@@ -169,7 +169,7 @@ func undeclaredOf(id int32, settings []*sarama.ConfigEntry, declared map[string]
 		dynamic := e.Source == sarama.SourceDynamicBroker || e.Source == sarama.SourceDynamicDefaultBroker
 		inFile := slices.ContainsFunc(e.Synonyms, func(s *sarama.ConfigSynonym) bool { return s.Source == sarama.SourceStaticBroker })
 		_, ours := declared[e.Name]
-		if !dynamic || inFile || ours || e.Name == kafka.MinISRKey || slices.Contains(broker.BrokerThrottles, e.Name) {
+		if !dynamic || inFile || ours || e.Name == kafka.MinISRKey || slices.Contains(adminapi.BrokerThrottles, e.Name) {
 			continue
 		}
 		one := DynamicSetting{Subject{Name: strconv.Itoa(int(id)), Broker: id}, settingOf(e)}
@@ -225,7 +225,7 @@ func (c Change) DynamicSetting(before, now []Setting) bool {
 }
 
 // Alter applies the change. If validateOnly is true, the broker only validates it.
-func Alter(ctx context.Context, s *connection.Session, subject Subject, c Change, validateOnly bool) error {
+func Alter(ctx context.Context, s *opsconn.Session, subject Subject, c Change, validateOnly bool) error {
 	view, err := s.View(ctx)
 	if err != nil {
 		return err
@@ -237,10 +237,10 @@ func Alter(ctx context.Context, s *connection.Session, subject Subject, c Change
 	if !registered {
 		return fmt.Errorf("%s: broker is not registered", subject)
 	}
-	_, err = connection.Query(ctx, s, address, func(b *sarama.Broker) (struct{}, error) {
-		return struct{}{}, broker.Alter(b, subject.resource(), broker.Change(c), validateOnly)
+	_, err = opsconn.Query(ctx, s, address, func(b *sarama.Broker) (struct{}, error) {
+		return struct{}{}, adminapi.Alter(b, subject.resource(), adminapi.Change(c), validateOnly)
 	})
-	var refused *broker.RefusedError
+	var refused *adminapi.RefusedError
 	if errors.As(err, &refused) {
 		return refused
 	}

@@ -10,14 +10,14 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
-	"weir/provision/address"
-	"weir/provision/hint"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/loglevel"
+	"weir/provision/message/hint"
 	"weir/provision/problem"
+	"weir/provision/remote/address"
 )
 
 // Nodes returns the cluster's brokers and dedicated controllers, sorted by ID.
@@ -41,8 +41,8 @@ func DeclaredLevels(c inventory.Cluster) loglevel.Levels {
 }
 
 // RunningLevels returns the levels of the loggers that exist on a node.
-func RunningLevels(ctx context.Context, s *connection.Session, n loglevel.Node) (loglevel.Levels, error) {
-	running, err := connection.Query(ctx, s, n.Address, n.Running)
+func RunningLevels(ctx context.Context, s *opsconn.Session, n loglevel.Node) (loglevel.Levels, error) {
+	running, err := opsconn.Query(ctx, s, n.Address, n.Running)
 	if err != nil {
 		return nil, fmt.Errorf("read the log levels of %s: %w", n, err)
 	}
@@ -50,9 +50,9 @@ func RunningLevels(ctx context.Context, s *connection.Session, n loglevel.Node) 
 }
 
 // ChangeLevels applies a change to a node. The loggers in Unset return to their declared levels.
-func ChangeLevels(ctx context.Context, s *connection.Session, n loglevel.Node, c Change) error {
+func ChangeLevels(ctx context.Context, s *opsconn.Session, n loglevel.Node, c Change) error {
 	declared := DeclaredLevels(s.Cluster)
-	_, err := connection.Query(ctx, s, n.Address, func(b *sarama.Broker) (struct{}, error) {
+	_, err := opsconn.Query(ctx, s, n.Address, func(b *sarama.Broker) (struct{}, error) {
 		if _, err := n.Restore(b, declared, c.Unset...); err != nil {
 			return struct{}{}, err
 		}

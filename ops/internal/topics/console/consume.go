@@ -12,11 +12,11 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/records"
 	"weir/provision/kafka/access"
-	"weir/provision/phrase"
-	"weir/provision/timeout"
+	"weir/provision/message/phrase"
+	"weir/provision/remote/timeout"
 )
 
 const (
@@ -65,7 +65,7 @@ type reader struct {
 
 // Consume writes records to out as lines until it has read the requested records. If it cannot, the error
 // describes the missing ones. Without Count or ToEnd, it continues until ctx is done, which is not an error.
-func Consume(ctx context.Context, s *connection.Session, r ConsumeOptions, out io.Writer) (read int, err error) {
+func Consume(ctx context.Context, s *opsconn.Session, r ConsumeOptions, out io.Writer) (read int, err error) {
 	if err := s.RequireOnTopic(ctx, r.Topic, access.Read); err != nil {
 		return 0, err
 	}

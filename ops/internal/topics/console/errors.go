@@ -7,10 +7,10 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/ops/internal/connection"
-	"weir/provision/broker"
-	"weir/provision/hint"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/message/hint"
 )
 
 // recordFormatVersion is the record format used to compute sizes. Version 2, used since Kafka 0.11, has
@@ -18,7 +18,7 @@ import (
 const recordFormatVersion = 2
 
 // declares reports whether the stack declares the topic.
-func declares(s *connection.Session, topic string) bool {
+func declares(s *opsconn.Session, topic string) bool {
 	return slices.ContainsFunc(s.Cluster.Topics, func(t inventory.Topic) bool { return t.Name == topic })
 }
 
@@ -34,7 +34,7 @@ func (w *writer) refused(failed *sarama.ProducerError) error {
 // tooLarge returns the error for an oversized record, with a hint on raising the topic's limit.
 func (w *writer) tooLarge(line, size int) error {
 	if w.limitDenied {
-		return fmt.Errorf("line %d: the record is %d bytes, and the topic's limit is unknown: %w", line, size, broker.MissingPermission("topic "+w.Topic, "DescribeConfigs"))
+		return fmt.Errorf("line %d: the record is %d bytes, and the topic's limit is unknown: %w", line, size, adminapi.MissingPermission("topic "+w.Topic, "DescribeConfigs"))
 	}
 	const step = 1 << 20
 	need := (size/step + 1) * step

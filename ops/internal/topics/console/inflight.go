@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"time"
 
-	"weir/ops/internal/connection"
-	"weir/provision/phrase"
-	"weir/provision/timeout"
+	"weir/ops/internal/opsconn"
+	"weir/provision/message/phrase"
+	"weir/provision/remote/timeout"
 )
 
 // delivery tracks a record from when it is handed to the producer until a broker acknowledges or rejects it.
@@ -74,7 +74,7 @@ func (e *lateError) Error() string {
 const diagnoseTimeout = 5 * time.Second
 
 // diagnoseTopic returns a likely reason why a topic is not accepting records, or "" if it finds no cause.
-func diagnoseTopic(ctx context.Context, s *connection.Session, topic string) string {
+func diagnoseTopic(ctx context.Context, s *opsconn.Session, topic string) string {
 	ctx, cancel := timeout.Limit(ctx, diagnoseTimeout)
 	defer cancel()
 	view, err := s.View(ctx)

@@ -11,13 +11,13 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/topic"
-	"weir/provision/hint"
 	"weir/provision/kafka"
-	"weir/provision/phrase"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 	"weir/provision/remote"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 // toolSettings reduces a tool's memory use and startup time, and keeps its log files out of the release
@@ -85,14 +85,14 @@ func (r ConsumeOptions) consumerArgs(version kafka.Version) ([]string, error) {
 
 // ConsumeJVM consumes with Kafka's console consumer on a machine. The tool exits 0 regardless of how much it
 // read, so ConsumeJVM counts the output lines.
-func ConsumeJVM(ctx context.Context, s *connection.Session, machine string, r ConsumeOptions, out io.Writer) (read int, err error) {
+func ConsumeJVM(ctx context.Context, s *opsconn.Session, machine string, r ConsumeOptions, out io.Writer) (read int, err error) {
 	args, err := r.consumerArgs(kafka.VersionOrDefault(s.Cluster.Kafka.Version))
 	if err != nil {
 		return 0, err
 	}
 	var failed error
 	_, err = s.Run(ctx, machine, remote.Script{
-		Step: "console consumer", Text: toolSettings + connection.Tool(s.Cluster, connection.ConsoleConsumer, args...) + "\n", Limit: outputLimit, Root: s.Cluster.Kafka.LoginFrom() != "",
+		Step: "console consumer", Text: toolSettings + opsconn.Tool(s.Cluster, opsconn.ConsoleConsumer, args...) + "\n", Limit: outputLimit, Root: s.Cluster.Kafka.LoginFrom() != "",
 		Line: func(line string) {
 			if _, err := io.WriteString(out, line+"\n"); err != nil {
 				failed = err
@@ -119,7 +119,7 @@ func ConsumeJVM(ctx context.Context, s *connection.Session, machine string, r Co
 // ProduceJVM produces the lines with Kafka's console producer on a machine. The tool exits 0 even if writes
 // fail, so ProduceJVM checks how far the topic's end offsets advanced. Concurrent producers can inflate that
 // count.
-func ProduceJVM(ctx context.Context, s *connection.Session, machine string, w ProduceOptions, in io.Reader) (Written, error) {
+func ProduceJVM(ctx context.Context, s *opsconn.Session, machine string, w ProduceOptions, in io.Reader) (Written, error) {
 	switch {
 	case w.Format.JSON:
 		return Written{}, hint.Wrap(errors.New("kafka-console-producer.sh does not support JSON input"), "omit --jvm")
@@ -137,7 +137,7 @@ func ProduceJVM(ctx context.Context, s *connection.Session, machine string, w Pr
 	}
 	counted := &counter{in: &bomReader{in: bufio.NewReader(in)}}
 	_, err = s.Run(ctx, machine, remote.Script{
-		Step: "console producer", Text: toolSettings + connection.ProducerTool(s.Cluster, w.Topic, args...) + "\n", Stdin: counted, Limit: outputLimit, Root: s.Cluster.Kafka.LoginFrom() != "",
+		Step: "console producer", Text: toolSettings + opsconn.ProducerTool(s.Cluster, w.Topic, args...) + "\n", Stdin: counted, Limit: outputLimit, Root: s.Cluster.Kafka.LoginFrom() != "",
 		Line: func(string) {},
 	})
 	afterwards := context.WithoutCancel(ctx)
@@ -160,7 +160,7 @@ func ProduceJVM(ctx context.Context, s *connection.Session, machine string, w Pr
 }
 
 // sumEndOffsets returns the sum of a topic's end offsets.
-func sumEndOffsets(ctx context.Context, s *connection.Session, name string) (int64, error) {
+func sumEndOffsets(ctx context.Context, s *opsconn.Session, name string) (int64, error) {
 	ctx, cancel := timeout.Limit(ctx, endsTimeout)
 	defer cancel()
 	view, err := s.View(ctx)

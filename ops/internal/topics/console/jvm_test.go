@@ -7,10 +7,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/records/recordstest"
-	"weir/provision/broker/brokertest"
 	"weir/provision/inventory"
+	"weir/provision/kafka/client/brokertest"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
 )
@@ -23,12 +23,12 @@ type fakeMachine struct {
 
 // toolSession returns a session with a fake broker that serves l, on a machine where every tool responds with
 // tool.
-func toolSession(t *testing.T, l recordstest.Log, tool remotetest.Responder) *connection.Session {
+func toolSession(t *testing.T, l recordstest.Log, tool remotetest.Responder) *opsconn.Session {
 	t.Helper()
-	s, err := connection.Open(t.Context(), inventory.Cluster{
+	s, err := opsconn.Open(t.Context(), inventory.Cluster{
 		Name: "c", Machines: []inventory.Machine{{Name: "m", Address: brokertest.Host}},
 		Kafka: &inventory.Kafka{Version: "3.9.2", Port: brokertest.Port, Brokers: map[string]int32{"m": 1}},
-	}, connection.Options{Direct: recordstest.ServeInMemory(t, l), Connect: func(context.Context, remote.Host) (connection.Connection, error) {
+	}, opsconn.Options{Direct: recordstest.ServeInMemory(t, l), Connect: func(context.Context, remote.Host) (opsconn.Connection, error) {
 		return fakeMachine{remotetest.New("m").On(remotetest.Any(), tool), nil}, nil
 	}})
 	if err != nil {

@@ -12,14 +12,14 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/murmur"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/config"
-	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
+	"weir/provision/message/hint"
 	"weir/provision/problem"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 const (
@@ -90,7 +90,7 @@ func noTopic(client sarama.Client, name string, isClient bool) error {
 
 // Produce writes each line of in as a record with acks=all. At the first record that fails or cannot be parsed,
 // it stops reading and waits for the earlier records.
-func Produce(ctx context.Context, s *connection.Session, w ProduceOptions, in io.Reader) (Written, error) {
+func Produce(ctx context.Context, s *opsconn.Session, w ProduceOptions, in io.Reader) (Written, error) {
 	if err := s.RequireOnTopic(ctx, w.Topic, access.Write); err != nil {
 		return Written{}, err
 	}
@@ -121,7 +121,7 @@ func Produce(ctx context.Context, s *connection.Session, w ProduceOptions, in io
 	if err != nil {
 		return Written{}, err
 	}
-	run := &writer{ProduceOptions: w, producer: producer, limit: limit, limitDenied: connection.IsDenied(limitErr), declared: declares(s, w.Topic)}
+	run := &writer{ProduceOptions: w, producer: producer, limit: limit, limitDenied: opsconn.IsDenied(limitErr), declared: declares(s, w.Topic)}
 	run.loop(ctx, w.Format.lines(ctx, in))
 	if late, ok := errors.AsType[*lateError](run.err); ok && ctx.Err() == nil {
 		late.why = diagnoseTopic(ctx, s, w.Topic)
@@ -131,7 +131,7 @@ func Produce(ctx context.Context, s *connection.Session, w ProduceOptions, in io
 
 // batchLimit returns the topic's maximum batch size, which is also its maximum record size. The topic or broker
 // config may raise it above the default. sarama fills batches up to this size. With an error, it returns the default.
-func batchLimit(ctx context.Context, s *connection.Session, name string) (int, error) {
+func batchLimit(ctx context.Context, s *opsconn.Session, name string) (int, error) {
 	const key = "max.message.bytes"
 	fallback := sarama.NewConfig().Producer.MaxMessageBytes
 	found, err := config.Get(ctx, s, config.Subject{Topic: true, Name: name}, key)

@@ -9,8 +9,8 @@ import (
 	"github.com/IBM/sarama"
 
 	"weir/jobs/groups"
-	"weir/provision/kafka/transaction"
-	"weir/provision/phrase"
+	"weir/provision/kafka/data/transaction"
+	"weir/provision/message/phrase"
 	"weir/provision/remote"
 )
 

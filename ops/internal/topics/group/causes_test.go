@@ -9,7 +9,7 @@ import (
 	"github.com/IBM/sarama"
 
 	"weir/jobs/groups"
-	"weir/provision/wire"
+	"weir/provision/kafka/client/rawrequest"
 )
 
 // stable returns an observation of a group that has stayed at these offsets in logs that end at 100.
@@ -17,17 +17,17 @@ func stable(committed ...int64) observation {
 	g := groups.Group{Name: "billing", State: "Stable"}
 	for id, offset := range committed {
 		g.Partitions = append(g.Partitions, groups.Partition{
-			Partition: wire.Partition{Topic: "t", ID: int32(id)}, Log: wire.Log{Stable: 100, Latest: 100}, Committed: offset, Lag: 100 - max(0, offset),
+			Partition: rawrequest.Partition{Topic: "t", ID: int32(id)}, Log: rawrequest.Log{Stable: 100, Latest: 100}, Committed: offset, Lag: 100 - max(0, offset),
 			Member: &groups.Member{Client: "app`ops down`", Host: "h"},
 		})
 	}
-	o := observation{first: g, last: g, duration: 6 * time.Second, next: map[wire.Partition]int64{}}
+	o := observation{first: g, last: g, duration: 6 * time.Second, next: map[rawrequest.Partition]int64{}}
 	o.last.Partitions = slices.Clone(g.Partitions)
 	return o
 }
 
 func TestCauses(t *testing.T) {
-	first := wire.Partition{Topic: "t"}
+	first := rawrequest.Partition{Topic: "t"}
 	for _, c := range []struct {
 		name      string
 		committed []int64

@@ -12,12 +12,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"weir/jobs/groups"
-	"weir/ops/internal/connection"
-	"weir/provision/broker"
-	"weir/provision/hint"
+	"weir/ops/internal/opsconn"
 	"weir/provision/kafka/access"
-	"weir/provision/phrase"
-	"weir/provision/wire"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/client/rawrequest"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 )
 
 // CheckStopped returns an error if the group has members.
@@ -31,7 +31,7 @@ func (d Description) CheckStopped() error {
 
 // Require returns an error unless a client may perform an operation on the group and read the topics, so that a change fails
 // before its prompt, and in a dry run. Kafka reports the operations for groups of all types, and for missing ones (KIP-430).
-func (d Description) Require(ctx context.Context, s *connection.Session, operation string, topics ...string) error {
+func (d Description) Require(ctx context.Context, s *opsconn.Session, operation string, topics ...string) error {
 	if !s.IsClient() {
 		return nil
 	}
@@ -42,7 +42,7 @@ func (d Description) Require(ctx context.Context, s *connection.Session, operati
 	}
 	for _, g := range response.Groups {
 		if g.AuthorizedOperations > 0 && g.AuthorizedOperations&(1<<access.OperationCode(operation)) == 0 {
-			return broker.MissingPermission("group "+d.Name, operation)
+			return adminapi.MissingPermission("group "+d.Name, operation)
 		}
 	}
 	for _, topic := range slices.Compact(topics) {
@@ -56,7 +56,7 @@ func (d Description) Require(ctx context.Context, s *connection.Session, operati
 // CheckUnchanged returns an error if the moves start from other offsets than the group has, so that their counts are wrong.
 func (d Description) CheckUnchanged(moves []Move) error {
 	for _, m := range moves {
-		if now := d.offset(wire.Partition{Topic: m.Topic, ID: m.ID}); now != m.Old {
+		if now := d.offset(rawrequest.Partition{Topic: m.Topic, ID: m.ID}); now != m.Old {
 			return hint.Wrap(fmt.Errorf("group %s committed offset %d for %s-%d in the meantime, so nothing was reset", d.Name, now, m.Topic, m.ID),
 				"stop all of its consumers, and run the command again")
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"weir/jobs/groups"
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 )
 
 // Delete deletes the group and its committed offsets. Kafka rejects the request if a consumer has joined in the meantime.

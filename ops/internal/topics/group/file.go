@@ -14,9 +14,9 @@ import (
 	"golang.org/x/text/transform"
 
 	"weir/ops/internal/drive/newfile"
-	"weir/provision/phrase"
+	"weir/provision/kafka/client/rawrequest"
+	"weir/provision/message/phrase"
 	"weir/provision/remote"
-	"weir/provision/wire"
 )
 
 // maxFileBytes allows for more than 100,000 partitions.
@@ -25,7 +25,7 @@ const maxFileBytes = 16 << 20
 // ReadOffsets reads a group's offsets in the CSV format of kafka-consumer-groups.sh: topic,partition,offset on each line, or
 // group,topic,partition,offset if the file has several groups. It accepts a header, and the separators and encodings of
 // spreadsheets. The warning names the groups whose lines it has skipped, because one of them may be a misspelling.
-func ReadOffsets(file io.Reader, group string) (_ map[wire.Partition]int64, warning string, _ error) {
+func ReadOffsets(file io.Reader, group string) (_ map[rawrequest.Partition]int64, warning string, _ error) {
 	text, err := io.ReadAll(io.LimitReader(transform.NewReader(file, unicode.BOMOverride(transform.Nop)), maxFileBytes+1))
 	switch {
 	case err != nil:
@@ -39,7 +39,7 @@ func ReadOffsets(file io.Reader, group string) (_ map[wire.Partition]int64, warn
 	r := csv.NewReader(bytes.NewReader(text))
 	r.Comma, r.FieldsPerRecord = separator(text), -1
 	r.TrimLeadingSpace = r.Comma != '\t'
-	offsets, columns := map[wire.Partition]int64{}, 0
+	offsets, columns := map[rawrequest.Partition]int64{}, 0
 	var others []string
 	for {
 		cells, err := r.Read()
@@ -98,7 +98,7 @@ func trimCells(cells []string) []string {
 	return cells[:end]
 }
 
-func addOffset(offsets map[wire.Partition]int64, cells []string, group string) error {
+func addOffset(offsets map[rawrequest.Partition]int64, cells []string, group string) error {
 	last := len(cells) - 1
 	id, err := strconv.ParseUint(cells[last-1], 10, 31)
 	if err != nil {
@@ -111,7 +111,7 @@ func addOffset(offsets map[wire.Partition]int64, cells []string, group string) e
 	if len(cells) == 4 && cells[0] != group {
 		return nil
 	}
-	p := wire.Partition{Topic: cells[last-2], ID: int32(id)}
+	p := rawrequest.Partition{Topic: cells[last-2], ID: int32(id)}
 	if other, found := offsets[p]; found && other != int64(offset) {
 		return fmt.Errorf("partition %.260q already has offset %d", p, other)
 	}

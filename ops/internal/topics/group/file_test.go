@@ -7,11 +7,11 @@ import (
 	"strings"
 	"testing"
 
-	"weir/provision/wire"
+	"weir/provision/kafka/client/rawrequest"
 )
 
 func TestReadOffsets_AcceptsSavedForms(t *testing.T) {
-	want := map[wire.Partition]int64{{Topic: "orders"}: 7, {Topic: "orders", ID: 1}: 1234}
+	want := map[rawrequest.Partition]int64{{Topic: "orders"}: 7, {Topic: "orders", ID: 1}: 1234}
 	for name, text := range map[string]string{
 		"Kafka's export":       "orders,0,7\n\"orders\",1,1234\n\n",
 		"several groups":       "other,orders,0,1\nbilling,orders,0,7\nbilling,orders,1,1234\n",

@@ -16,14 +16,14 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"weir/jobs/groups"
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/topic"
-	"weir/provision/broker"
-	"weir/provision/hint"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/client/rawrequest"
 	"weir/provision/kafka/cluster"
-	"weir/provision/phrase"
-	"weir/provision/timeout"
-	"weir/provision/wire"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
+	"weir/provision/remote/timeout"
 )
 
 // ErrNoGroup is returned when the group does not exist.
@@ -49,7 +49,7 @@ type Summary struct {
 }
 
 // ListAll lists the groups of all brokers, sorted by name.
-func ListAll(ctx context.Context, s *connection.Session) (List, error) {
+func ListAll(ctx context.Context, s *opsconn.Session) (List, error) {
 	view, err := s.View(ctx)
 	if err != nil {
 		return List{}, err
@@ -125,7 +125,7 @@ func (d Description) Live() bool {
 }
 
 // Describe describes one group. If the group does not exist, it returns ErrNoGroup and a description that can be reset.
-func Describe(ctx context.Context, s *connection.Session, name string) (Description, error) {
+func Describe(ctx context.Context, s *opsconn.Session, name string) (Description, error) {
 	view, err := s.View(ctx)
 	if err != nil {
 		return Description{}, err
@@ -145,8 +145,8 @@ func Describe(ctx context.Context, s *connection.Session, name string) (Descript
 }
 
 // addLag completes the groups' partitions, and returns the view and the reader that have the current leaders.
-func addLag(ctx context.Context, s *connection.Session, view cluster.View, all []groups.Group) (cluster.View, groups.Cluster) {
-	wanted := map[wire.Partition]bool{}
+func addLag(ctx context.Context, s *opsconn.Session, view cluster.View, all []groups.Group) (cluster.View, groups.Cluster) {
+	wanted := map[rawrequest.Partition]bool{}
 	for _, g := range all {
 		for _, p := range g.Partitions {
 			wanted[p.Partition] = true
@@ -164,9 +164,9 @@ const (
 )
 
 // readWhenLoaded reads a group, and retries while its coordinator is being created, moved or loaded.
-func readWhenLoaded(ctx context.Context, s *connection.Session, c groups.Cluster, name string) (g groups.Group, _ error) {
+func readWhenLoaded(ctx context.Context, s *opsconn.Session, c groups.Cluster, name string) (g groups.Group, _ error) {
 	for deadline := time.Now().Add(timeout.Scaled(ctx, coordinatorTimeout)); ; {
-		id, err := connection.QueryAny(ctx, s, c.Brokers, func(b *sarama.Broker) (int32, error) { return findCoordinator(b, name) })
+		id, err := opsconn.QueryAny(ctx, s, c.Brokers, func(b *sarama.Broker) (int32, error) { return findCoordinator(b, name) })
 		if err != nil {
 			err = fmt.Errorf("find the coordinator: %w", err)
 		} else if g, err = c.Read(ctx, id, name); err != nil {
@@ -198,16 +198,16 @@ func findCoordinator(b *sarama.Broker, group string) (int32, error) {
 func withPermission(err error, operation, name string) error {
 	switch {
 	case errors.Is(err, sarama.ErrGroupAuthorizationFailed):
-		return fmt.Errorf("%w; %w", err, broker.MissingPermission("group "+name, operation))
+		return fmt.Errorf("%w; %w", err, adminapi.MissingPermission("group "+name, operation))
 	case errors.Is(err, sarama.ErrTopicAuthorizationFailed):
-		return fmt.Errorf("%w; %w", err, broker.MissingPermission("the selected topics", "Read"))
+		return fmt.Errorf("%w; %w", err, adminapi.MissingPermission("the selected topics", "Read"))
 	}
 	return err
 }
 
 // DescribeLag describes the named groups, or all groups if names is empty. problems lists the details that
 // could not be fetched. It returns an error if a named group does not exist.
-func DescribeLag(ctx context.Context, s *connection.Session, names []string) (all []Description, problems []string, err error) {
+func DescribeLag(ctx context.Context, s *opsconn.Session, names []string) (all []Description, problems []string, err error) {
 	if len(names) == 0 {
 		return describeAll(ctx, s)
 	}
@@ -232,7 +232,7 @@ func DescribeLag(ctx context.Context, s *connection.Session, names []string) (al
 // maxConcurrent limits the operations that run at once, because each opens new connections.
 const maxConcurrent = 8
 
-func describeAll(ctx context.Context, s *connection.Session) (all []Description, problems []string, err error) {
+func describeAll(ctx context.Context, s *opsconn.Session) (all []Description, problems []string, err error) {
 	view, err := s.View(ctx)
 	if err != nil {
 		return nil, nil, err

@@ -9,12 +9,12 @@ import (
 
 	"weir/jobs/fetch"
 	"weir/jobs/groups"
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
+	"weir/provision/kafka/client/rawrequest"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/transaction"
+	"weir/provision/kafka/data/transaction"
 	"weir/provision/remote"
-	"weir/provision/timeout"
-	"weir/provision/wire"
+	"weir/provision/remote/timeout"
 )
 
 const (
@@ -34,15 +34,15 @@ type observation struct {
 	// missing lists the quoted names of the subscribed topics that the metadata does not have.
 	missing []string
 	// next has the offset of the next record of each stalled partition, and peekErr the reason why one is unknown.
-	next    map[wire.Partition]int64
-	peekErr map[wire.Partition]error
+	next    map[rawrequest.Partition]int64
+	peekErr map[rawrequest.Partition]error
 	// transactions has the transaction that holds back each blocked partition.
-	transactions map[wire.Partition]transaction.Transaction
+	transactions map[rawrequest.Partition]transaction.Transaction
 }
 
 // Explain is like [Describe], and also sets Causes. While the group has lag or is rebalancing, Explain observes it for up
 // to limit, and calls waiting before it starts to.
-func Explain(ctx context.Context, s *connection.Session, name string, limit time.Duration, waiting func()) (Description, error) {
+func Explain(ctx context.Context, s *opsconn.Session, name string, limit time.Duration, waiting func()) (Description, error) {
 	d, err := Describe(ctx, s, name)
 	if err != nil {
 		return d, err
@@ -110,9 +110,9 @@ func (o observation) stalled(p groups.Partition) bool {
 	return o.duration > 0 && o.waits(p) && p.Member != nil && p.Position() != p.Stable && !(rebalancing(o.first) && rebalancing(o.last))
 }
 
-func (o *observation) findTransactions(ctx context.Context, s *connection.Session, view cluster.View) {
-	o.transactions = map[wire.Partition]transaction.Transaction{}
-	blocked := map[wire.Partition]bool{}
+func (o *observation) findTransactions(ctx context.Context, s *opsconn.Session, view cluster.View) {
+	o.transactions = map[rawrequest.Partition]transaction.Transaction{}
+	blocked := map[rawrequest.Partition]bool{}
 	for _, p := range o.with(o.blocked) {
 		blocked[p.Partition] = true
 	}
@@ -128,7 +128,7 @@ func (o *observation) findTransactions(ctx context.Context, s *connection.Sessio
 }
 
 // peek finds the next record of the stalled partitions, because an offset can also be a marker, or be aborted or compacted.
-func (o *observation) peek(ctx context.Context, s *connection.Session) {
+func (o *observation) peek(ctx context.Context, s *opsconn.Session) {
 	ctx, cancel := timeout.Limit(ctx, peekTimeout)
 	defer cancel()
 	stalled := o.with(func(p groups.Partition) bool { return o.stalled(p) && p.Committed >= 0 && p.Position() < p.Stable })
@@ -145,7 +145,7 @@ func (o *observation) peek(ctx context.Context, s *connection.Session) {
 		})
 	}
 	_ = peeking.Wait() // errs has the errors
-	o.next, o.peekErr = map[wire.Partition]int64{}, map[wire.Partition]error{}
+	o.next, o.peekErr = map[rawrequest.Partition]int64{}, map[rawrequest.Partition]error{}
 	for i, p := range stalled {
 		if o.peekErr[p.Partition] = errs[i]; errs[i] == nil {
 			o.next[p.Partition] = found[i].Next

@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"weir/jobs/groups"
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/topic"
-	"weir/provision/hint"
+	"weir/provision/kafka/client/rawrequest"
 	"weir/provision/kafka/cluster"
-	"weir/provision/phrase"
-	"weir/provision/wire"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 )
 
 // Target specifies the position to reset a group to. Exactly one field must be set.
@@ -27,7 +27,7 @@ type Target struct {
 	// Time selects the first record at or after the given time.
 	Time *time.Time
 	// Saved has the offsets from a file.
-	Saved map[wire.Partition]int64
+	Saved map[rawrequest.Partition]int64
 }
 
 // Validate returns an error if the target is invalid.
@@ -92,21 +92,21 @@ func (t Target) to(old int64, b bounds) (offset int64, note string, err error) {
 // Plan returns the moves that a reset would make. By default, it covers all partitions of the group's topics, or of the saved
 // offsets. A shift leaves the partitions without a committed offset unchanged, and returns their names. Plan fails if the
 // offsets of any partition cannot be fetched.
-func (d Description) Plan(ctx context.Context, session *connection.Session, t Target, s Selection) (moves []Move, unchanged []string, err error) {
+func (d Description) Plan(ctx context.Context, session *opsconn.Session, t Target, s Selection) (moves []Move, unchanged []string, err error) {
 	chosen, err := d.choose(t, s)
 	if err != nil {
 		return nil, nil, err
 	}
 	partitions := d.view.With(func(p cluster.Partition) bool {
-		_, found := slices.BinarySearchFunc(chosen, p.Key(), wire.Partition.Compare)
+		_, found := slices.BinarySearchFunc(chosen, p.Key(), rawrequest.Partition.Compare)
 		return found
 	})
 	logs, failed := d.view.Logs(ctx, session.Access().Config(ctx), partitions)
-	var at map[wire.Partition]int64
+	var at map[rawrequest.Partition]int64
 	if len(failed) == 0 && t.Time != nil {
 		at, failed = topic.Offsets(ctx, session, d.view, partitions, max(0, t.Time.UnixMilli())) // negative times have special meanings
 	}
-	if err := wire.JoinErrors(failed); err != nil {
+	if err := rawrequest.JoinErrors(failed); err != nil {
 		return nil, nil, fmt.Errorf("fetch the offsets: %w", err)
 	}
 	for _, p := range chosen {
@@ -132,13 +132,13 @@ func (d Description) Plan(ctx context.Context, session *connection.Session, t Ta
 }
 
 // choose returns the partitions of a reset, in order.
-func (d Description) choose(t Target, s Selection) (chosen []wire.Partition, _ error) {
+func (d Description) choose(t Target, s Selection) (chosen []rawrequest.Partition, _ error) {
 	if err := d.check(s); err != nil {
 		return nil, err
 	}
 	switch {
 	case t.Saved != nil:
-		chosen = slices.SortedFunc(maps.Keys(t.Saved), wire.Partition.Compare)
+		chosen = slices.SortedFunc(maps.Keys(t.Saved), rawrequest.Partition.Compare)
 	case len(s) > 0:
 		for _, topic := range slices.Sorted(maps.Keys(s)) {
 			chosen = append(chosen, d.cluster.PartitionsOf(topic)...)
@@ -150,22 +150,22 @@ func (d Description) choose(t Target, s Selection) (chosen []wire.Partition, _ e
 			}
 		}
 	}
-	chosen = slices.DeleteFunc(chosen, func(p wire.Partition) bool { return !s.has(p) })
+	chosen = slices.DeleteFunc(chosen, func(p rawrequest.Partition) bool { return !s.has(p) })
 	switch {
 	case len(chosen) == 0 && t.Saved != nil:
 		return nil, errors.New("the file has no offsets for the selected partitions")
 	case len(chosen) == 0:
 		return nil, hint.Wrap(errors.New("the group has no committed offsets"), "use --topic to select the topics to reset")
 	}
-	return chosen, d.check(byTopic(chosen, func(p wire.Partition) (string, int32) { return p.Topic, p.ID }))
+	return chosen, d.check(byTopic(chosen, func(p rawrequest.Partition) (string, int32) { return p.Topic, p.ID }))
 }
 
 // offset returns the group's committed offset for a partition, or -1.
-func (d Description) offset(p wire.Partition) int64 { return find(d.group, p).Committed }
+func (d Description) offset(p rawrequest.Partition) int64 { return find(d.group, p).Committed }
 
 // find returns a group's position in a partition, which has no committed offset if the group does not consume the partition.
-func find(g groups.Group, p wire.Partition) groups.Partition {
-	i, found := slices.BinarySearchFunc(g.Partitions, p, func(a groups.Partition, b wire.Partition) int { return a.Compare(b) })
+func find(g groups.Group, p rawrequest.Partition) groups.Partition {
+	i, found := slices.BinarySearchFunc(g.Partitions, p, func(a groups.Partition, b rawrequest.Partition) int { return a.Compare(b) })
 	if !found {
 		return groups.Partition{Committed: groups.Unknown}
 	}

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"weir/provision/wire"
+	"weir/provision/kafka/client/rawrequest"
 )
 
 // Selection maps topics to their selected partitions, or to nil if the whole topic is selected.
@@ -47,7 +47,7 @@ func ParseSelection(values []string) (Selection, error) {
 }
 
 // has reports whether a partition is selected. An empty selection has all partitions.
-func (s Selection) has(p wire.Partition) bool {
+func (s Selection) has(p rawrequest.Partition) bool {
 	ids, found := s[p.Topic]
 	return len(s) == 0 || found && (ids == nil || slices.Contains(ids, p.ID))
 }

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"weir/ops/internal/ui/table"
-	"weir/provision/hint"
-	"weir/provision/phrase"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 )
 
 // WriteList writes groups as a table.

@@ -9,7 +9,7 @@ import (
 
 	"weir/ops/internal/topics/topic"
 	"weir/provision/kafka/cluster"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 )
 
 // Basis identifies the assignment from which a plan was made.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
 )
 
@@ -65,7 +65,7 @@ func TestRemaining(t *testing.T) {
 		{"recreated", func(s *sizedCluster) { s.Partitions[1].TopicID[0]++ }, "the assignment of t has changed"},
 		{"deleted", func(s *sizedCluster) { s.Partitions = s.Partitions[:1] }, "partition t-0 was deleted or reassigned"},
 		{"a target is down", func(s *sizedCluster) { delete(s.Brokers, 2) }, "broker 2 is down"},
-		{"a target is cordoned", func(s *sizedCluster) { s.Cordons = map[int32]broker.Cordon{2: {All: true}} }, "broker 2 is cordoned"},
+		{"a target is cordoned", func(s *sizedCluster) { s.Cordons = map[int32]adminapi.Cordon{2: {All: true}} }, "broker 2 is cordoned"},
 		{"a target is demoted", func(s *sizedCluster) { s.Demotions = []cluster.Demotion{{Broker: 2}} }, "broker 2 is demoted, but would lead t-2"},
 		{"a target is in maintenance", func(s *sizedCluster) { s.Demotions = []cluster.Demotion{{Broker: 2, Kind: cluster.Maintenance}} }, "broker 2 is in maintenance"},
 		{"a target has filled up", func(s *sizedCluster) { s.disks[2].Dirs[0].UsableBytes = 16 * gigabyte }, "broker 2 would exceed 85% disk usage"},

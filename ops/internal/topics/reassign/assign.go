@@ -9,11 +9,11 @@ import (
 	"github.com/IBM/sarama"
 	"github.com/cenkalti/backoff/v5"
 
-	"weir/provision/broker"
+	"weir/provision/fleet/rollout"
 	"weir/provision/kafka"
-	"weir/provision/phrase"
-	"weir/provision/rollout"
-	"weir/provision/timeout"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/message/phrase"
+	"weir/provision/remote/timeout"
 )
 
 // maxNamed is the number of partitions that a message lists.
@@ -62,9 +62,9 @@ func (r Run) start(ctx context.Context, moves []Move) (started []Move, rejected,
 	return started, rejected, err
 }
 
-func assignments(moves []Move, replicas func(Move) []int32) (all []broker.Assignment) {
+func assignments(moves []Move, replicas func(Move) []int32) (all []adminapi.Assignment) {
 	for _, m := range moves {
-		all = append(all, broker.Assignment{Topic: m.Topic, Partition: m.ID, Replicas: replicas(m)})
+		all = append(all, adminapi.Assignment{Topic: m.Topic, Partition: m.ID, Replicas: replicas(m)})
 	}
 	return all
 }

@@ -10,8 +10,8 @@ import (
 
 	"weir/ops/internal/topics/topic"
 	"weir/ops/internal/ui/table"
-	"weir/provision/hint"
 	"weir/provision/kafka/cluster"
+	"weir/provision/message/hint"
 )
 
 // DiskMove moves a replica to another log directory on the same broker.

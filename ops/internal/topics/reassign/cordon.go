@@ -7,12 +7,12 @@ import (
 	"maps"
 	"slices"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/topic"
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/demotion"
-	"weir/provision/kafka/throttle"
+	"weir/provision/kafka/data/throttle"
+	"weir/provision/kafka/procedure/demotion"
 )
 
 // WhileCordoned runs drain with the brokers of r.Drain cordoned, so that they get no new partitions, and uncordons them however it ends,
@@ -64,7 +64,7 @@ func KeepDrained(ctx context.Context, admin *cluster.Admin, own ...int32) error 
 
 // outlastsDrain reports whether a setting is a cordon that now belongs to the broker's maintenance.
 func (r Run) outlastsDrain(ctx context.Context, t Throttle) bool {
-	if t.Name != broker.Cordoned {
+	if t.Name != adminapi.Cordoned {
 		return false
 	}
 	owner := demotion.CordonOwner(t.Broker)
@@ -74,12 +74,12 @@ func (r Run) outlastsDrain(ctx context.Context, t Throttle) bool {
 
 // OwnsCordon reports whether weir has cordoned a broker, for its maintenance or for a drain. dir holds the record of this host's runs. A drain
 // that runs on another host is recognized by its moves.
-func OwnsCordon(ctx context.Context, s *connection.Session, dir string, id int32) bool {
+func OwnsCordon(ctx context.Context, s *opsconn.Session, dir string, id int32) bool {
 	if record, _ := readRecord(RecordFile(dir)); slices.Contains(record.Throttles, demotion.Cordon(id)) || (Run{Session: s}).outlastsDrain(ctx, demotion.Cordon(id)) {
 		return true
 	}
 	moving, _ := s.Reassignments(ctx)
-	return slices.ContainsFunc(moving, func(m broker.Reassignment) bool { return slices.Contains(m.Removing, id) })
+	return slices.ContainsFunc(moving, func(m adminapi.Reassignment) bool { return slices.Contains(m.Removing, id) })
 }
 
 // pinned reports whether a plan leaves a partition unchanged because it has a replica on an excluded broker. The controller
@@ -96,7 +96,7 @@ func PlacementWarnings(v cluster.View, moves []Move, drained []int32) (warnings 
 		case v.Drained(id):
 			warnings = append(warnings, fmt.Sprintf("broker %d is drained and in maintenance, so it receives no replicas", id))
 		case v.Cordoned(id):
-			warnings = append(warnings, fmt.Sprintf("broker %d is cordoned (%s): it receives no new replicas, and its partitions can be reassigned only by moving them off this broker", id, broker.Cordoned))
+			warnings = append(warnings, fmt.Sprintf("broker %d is cordoned (%s): it receives no new replicas, and its partitions can be reassigned only by moving them off this broker", id, adminapi.Cordoned))
 		case v.InMaintenance(id) && slices.ContainsFunc(moves, func(m Move) bool { return slices.Contains(m.Added(), id) }):
 			warnings = append(warnings, fmt.Sprintf("broker %d is in maintenance, but receives replicas, because the requested placement needs it", id))
 		}

@@ -9,15 +9,15 @@ import (
 	"strconv"
 	"time"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/topic"
 	"weir/ops/internal/ui/table"
-	"weir/provision/broker"
-	"weir/provision/kafka/throttle"
+	"weir/provision/fleet/rollout"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/data/throttle"
 	"weir/provision/machine"
-	"weir/provision/phrase"
-	"weir/provision/rollout"
-	"weir/provision/timeout"
+	"weir/provision/message/phrase"
+	"weir/provision/remote/timeout"
 )
 
 // DoDisks moves replicas between log directories, one batch at a time. If ctx is canceled, replicas that are
@@ -44,7 +44,7 @@ func (r Run) DoDisks(ctx context.Context, moves []DiskMove) error {
 func (r Run) moveDiskBatch(ctx context.Context, name string, moves []DiskMove) error {
 	var record Record
 	for _, m := range moves {
-		t := Throttle{Broker: m.Broker, Name: broker.DiskRate, Value: strconv.FormatInt(r.Rate, 10)}
+		t := Throttle{Broker: m.Broker, Name: adminapi.DiskRate, Value: strconv.FormatInt(r.Rate, 10)}
 		if r.Rate > 0 && !slices.Contains(record.Throttles, t) {
 			record.Throttles = append(record.Throttles, t)
 		}
@@ -91,7 +91,7 @@ func (r Run) stopCopying(ctx context.Context, moves []DiskMove) error {
 
 // Disks returns the replicas and log directories of all brokers. It returns an error if any broker does not
 // respond.
-func Disks(ctx context.Context, s *connection.Session) (map[int32]topic.Disk, error) {
+func Disks(ctx context.Context, s *opsconn.Session) (map[int32]topic.Disk, error) {
 	view, err := s.View(ctx)
 	if err != nil {
 		return nil, err
@@ -102,9 +102,9 @@ func Disks(ctx context.Context, s *connection.Session) (map[int32]topic.Disk, er
 
 // send tells each broker which log directory to move its replicas to.
 func (r Run) send(ctx context.Context, moves []DiskMove, dir func(DiskMove) string) error {
-	places := map[int32][]broker.Place{}
+	places := map[int32][]adminapi.Place{}
 	for _, m := range moves {
-		places[m.Broker] = append(places[m.Broker], broker.Place{Topic: m.Topic, ID: m.ID, Dir: dir(m)})
+		places[m.Broker] = append(places[m.Broker], adminapi.Place{Topic: m.Topic, ID: m.ID, Dir: dir(m)})
 	}
 	return rollout.Wait(ctx, timeout.Scaled(ctx, settleTimeout), func(ctx context.Context) error {
 		view, err := r.Session.View(ctx)
@@ -151,7 +151,7 @@ func diskStatus(disks map[int32]topic.Disk, moves []DiskMove) batchStatus {
 		source := logKey{m.partition(), m.Broker, false}
 		status.pending++
 		status.copies = append(status.copies, replicaCopy{source, logKey{m.partition(), m.Broker, true}})
-		status.flows = append(status.flows, flow{source, quota{m.Broker, broker.DiskRate}, 1})
+		status.flows = append(status.flows, flow{source, quota{m.Broker, adminapi.DiskRate}, 1})
 	}
 	return status
 }

@@ -11,14 +11,14 @@ import (
 	"time"
 
 	"weir/ops/internal/topics/topic"
-	"weir/provision/broker"
-	"weir/provision/hint"
+	"weir/provision/fleet/progress"
 	"weir/provision/inventory"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/throttle"
-	"weir/provision/phrase"
-	"weir/provision/progress"
-	"weir/provision/timeout"
+	"weir/provision/kafka/data/throttle"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
+	"weir/provision/remote/timeout"
 )
 
 const mebibyte = 1 << 20
@@ -74,12 +74,12 @@ func throttledFlows(v cluster.View, moves []Move, declared []inventory.Topic) (f
 	}
 	for _, p := range v.Partitions {
 		source := logKey{topic.Partition{Topic: p.Topic, ID: p.ID}, p.Leader, false}
-		if len(added[source.partition]) > 0 || configs[p.Topic][broker.LeaderReplicas] == broker.AllReplicas {
-			flows = append(flows, flow{source, quota{p.Leader, broker.LeaderRate}, len(p.Replicas) - 1})
+		if len(added[source.partition]) > 0 || configs[p.Topic][adminapi.LeaderReplicas] == adminapi.AllReplicas {
+			flows = append(flows, flow{source, quota{p.Leader, adminapi.LeaderRate}, len(p.Replicas) - 1})
 		}
 		for _, id := range p.Replicas {
-			if id != p.Leader && (slices.Contains(added[source.partition], id) || configs[p.Topic][broker.FollowerReplicas] == broker.AllReplicas) {
-				flows = append(flows, flow{source, quota{id, broker.FollowerRate}, 1})
+			if id != p.Leader && (slices.Contains(added[source.partition], id) || configs[p.Topic][adminapi.FollowerReplicas] == adminapi.AllReplicas) {
+				flows = append(flows, flow{source, quota{id, adminapi.FollowerRate}, 1})
 			}
 		}
 	}

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"weir/ops/internal/topics/topic"
-	"weir/provision/broker"
+	"weir/provision/fleet/progress"
 	"weir/provision/inventory"
-	"weir/provision/progress"
+	"weir/provision/kafka/client/adminapi"
 )
 
 func TestBatch_StallAndItsCause(t *testing.T) {
@@ -57,7 +57,7 @@ func TestBatch_StallAndItsCause(t *testing.T) {
 }
 
 func TestThrottledFlows_WildcardCountsEveryPartition(t *testing.T) {
-	declared := []inventory.Topic{{Name: "t", Config: map[string]string{broker.LeaderReplicas: "*"}}}
+	declared := []inventory.Topic{{Name: "t", Config: map[string]string{adminapi.LeaderReplicas: "*"}}}
 	flows := throttledFlows(view(3, []int32{0, 1, 2}, []int32{0, 1}), nil, declared)
 	if len(flows) != 2 || flows[0].readers != 2 || flows[1].readers != 1 {
 		t.Errorf("got %+v, want the followers of both partitions", flows)

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/demotion"
+	"weir/provision/kafka/procedure/demotion"
 )
 
 // layout holds the replica placement during planning.

@@ -3,7 +3,7 @@ package reassign
 import (
 	"slices"
 
-	"weir/provision/kafka/demotion"
+	"weir/provision/kafka/procedure/demotion"
 )
 
 // spreadLeads balances the preferred leaders by reordering replicas, which moves no data.

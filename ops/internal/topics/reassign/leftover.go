@@ -7,16 +7,16 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/ops/internal/connection"
-	"weir/provision/broker"
+	"weir/ops/internal/opsconn"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/throttle"
+	"weir/provision/kafka/data/throttle"
 )
 
 // Leftover returns the throttles of all brokers and topics, whoever set them, except for those that the stack file
 // declares and a rebuild's throttles. If no replica moves, they are left over, for example by kafka-reassign-partitions.sh without --verify, and slow
 // every replica that catches up. Cordons are not included, because an operator may have set them on purpose.
-func Leftover(ctx context.Context, s *connection.Session) ([]Throttle, error) {
+func Leftover(ctx context.Context, s *opsconn.Session) ([]Throttle, error) {
 	view, err := s.View(ctx)
 	if err != nil {
 		return nil, err
@@ -24,7 +24,7 @@ func Leftover(ctx context.Context, s *connection.Session) ([]Throttle, error) {
 	all := []Throttle{}
 	for _, id := range slices.Sorted(maps.Keys(view.Brokers)) {
 		var group []Throttle
-		for _, name := range broker.BrokerThrottles {
+		for _, name := range adminapi.BrokerThrottles {
 			group = append(group, Throttle{Broker: id, Name: name})
 		}
 		values, err := throttle.Read(ctx, s, group)
@@ -37,28 +37,28 @@ func Leftover(ctx context.Context, s *connection.Session) ([]Throttle, error) {
 			}
 		}
 	}
-	shared, err := connection.QueryAny(ctx, s, view.Brokers, func(b *sarama.Broker) ([]Throttle, error) { return sharedThrottles(b, view) })
+	shared, err := opsconn.QueryAny(ctx, s, view.Brokers, func(b *sarama.Broker) ([]Throttle, error) { return sharedThrottles(b, view) })
 	return append(all, slices.DeleteFunc(shared, func(t Throttle) bool { return declared(s.Cluster, t) })...), err
 }
 
 // sharedThrottles fetches the throttles of all topics and the cluster-wide rates in one request. It omits a rebuild's throttles.
 func sharedThrottles(b *sarama.Broker, view cluster.View) (all []Throttle, err error) {
-	var queries []broker.ConfigQuery
+	var queries []adminapi.ConfigQuery
 	for _, name := range view.TopicNames() {
-		queries = append(queries, broker.ConfigQuery{Subject: broker.Topic(name), Names: broker.TopicThrottles})
+		queries = append(queries, adminapi.ConfigQuery{Subject: adminapi.Topic(name), Names: adminapi.TopicThrottles})
 	}
-	responses, err := broker.Settings(b, append(queries, broker.ConfigQuery{Subject: broker.AllBrokers()})...)
+	responses, err := adminapi.Settings(b, append(queries, adminapi.ConfigQuery{Subject: adminapi.AllBrokers()})...)
 	rebuilding := false
 	for _, a := range responses {
 		rebuilding = rebuilding || slices.ContainsFunc(cluster.DemotionsOf(a.Records), func(d cluster.Demotion) bool { return d.Kind == cluster.Rebuild })
 		values, t := a.Overrides(), Throttle{Topic: a.Subject.Name}
-		if a.Subject == broker.AllBrokers() {
+		if a.Subject == adminapi.AllBrokers() {
 			t.Broker = throttle.AllBrokers
 		}
-		for _, t.Name = range slices.Concat(broker.TopicThrottles, broker.BrokerThrottles) {
-			rest, rebuild := broker.SplitReplicas(values[t.Name])
+		for _, t.Name = range slices.Concat(adminapi.TopicThrottles, adminapi.BrokerThrottles) {
+			rest, rebuild := adminapi.SplitReplicas(values[t.Name])
 			rebuilding = rebuilding || rebuild != ""
-			if t.Value = rest; rest != "" && (!rebuilding || t.Name != broker.FollowerRate) {
+			if t.Value = rest; rest != "" && (!rebuilding || t.Name != adminapi.FollowerRate) {
 				all = append(all, t)
 			}
 		}
@@ -67,7 +67,7 @@ func sharedThrottles(b *sarama.Broker, view cluster.View) (all []Throttle, err e
 }
 
 // Remove removes the given throttles, unless their values have changed since they were read.
-func Remove(ctx context.Context, s *connection.Session, all []Throttle) error {
+func Remove(ctx context.Context, s *opsconn.Session, all []Throttle) error {
 	_, err := throttle.Remove(ctx, s, all)
 	return err
 }

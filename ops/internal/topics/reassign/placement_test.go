@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"weir/ops/internal/topics/topic"
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
 )
 
@@ -41,7 +41,7 @@ func TestRackWarnings(t *testing.T) {
 func TestCordons(t *testing.T) {
 	s := newSizedCluster(100*gigabyte, 100*gigabyte, 100*gigabyte, 100*gigabyte).
 		add("t", 0, gigabyte, 0, 3).add("t", 1, gigabyte, 2, 3).add("t", 2, gigabyte, 0, 2).add("t", 3, gigabyte, 0, 3)
-	s.Cordons = map[int32]broker.Cordon{2: {All: true}}
+	s.Cordons = map[int32]adminapi.Cordon{2: {All: true}}
 	check := func(t *testing.T, moves []Move, err error, want ...string) {
 		t.Helper()
 		if err != nil || want != nil && !slices.Equal(names(moves), want) {
@@ -77,7 +77,7 @@ func TestCordons(t *testing.T) {
 	})
 	t.Run("log directory", func(t *testing.T) {
 		disks := map[int32]topic.Disk{1: brokerWithDisks([]int64{100, 100}, nil, nil)}
-		s.Cordons = map[int32]broker.Cordon{1: {Dirs: []string{"/disk1"}}}
+		s.Cordons = map[int32]adminapi.Cordon{1: {Dirs: []string{"/disk1"}}}
 		MarkCordoned(s.View, disks)
 		if moves := Balance(disks); len(moves) != 1 || moves[0].To != "/disk2" {
 			t.Errorf("got %+v, want one move to /disk2", moves)

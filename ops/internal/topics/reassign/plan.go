@@ -17,10 +17,10 @@ import (
 	"slices"
 
 	"weir/ops/internal/topics/topic"
-	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
-	"weir/provision/phrase"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 )
 
 // Request describes the requested replica placement.

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 )
 
 // rackWarnings describes the moves after which a partition is less protected against the loss of a rack.

@@ -11,9 +11,9 @@ import (
 	"weir/ops/internal/topics/topic"
 	"weir/ops/internal/topics/traffic"
 	"weir/ops/internal/ui/table"
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/demotion"
+	"weir/provision/kafka/procedure/demotion"
 )
 
 // RebalanceOptions selects what a rebalance may move.
@@ -38,7 +38,7 @@ const (
 	// Balancing further would copy a lot of data for little gain.
 	balanceTolerance = 0.1
 	// maxDiskUsage is the usage above which a disk receives no more replicas.
-	maxDiskUsage = broker.MaxDiskUsage
+	maxDiskUsage = adminapi.MaxDiskUsage
 	// negligibleSize is the size, as a fraction of the mean usage, below which a replica is moved only to
 	// balance replica counts.
 	negligibleSize = 0.001

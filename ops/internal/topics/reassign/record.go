@@ -12,7 +12,7 @@ import (
 
 	"github.com/google/renameio/v2"
 
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 )
 
 // Record lists a run's moves and throttles. It is written to disk before they are applied to the cluster, so

@@ -8,12 +8,12 @@ import (
 	"strconv"
 	"strings"
 
-	"weir/provision/broker"
-	"weir/provision/hint"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/data/throttle"
 	"weir/provision/kafka/procedure"
-	"weir/provision/kafka/throttle"
-	"weir/provision/phrase"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 )
 
 // Resume completes the record of an earlier run. It cancels moves to brokers that are down or being drained, waits
@@ -65,7 +65,7 @@ func (r Run) Resume(ctx context.Context, record Record, confirm func(action stri
 func (r Run) changeRate(ctx context.Context, record Record, view cluster.View) (Record, error) {
 	var earlier, changed, others []Throttle
 	for _, t := range record.Throttles {
-		if _, live := view.Brokers[t.Broker]; !live || t.Name != broker.LeaderRate && t.Name != broker.FollowerRate {
+		if _, live := view.Brokers[t.Broker]; !live || t.Name != adminapi.LeaderRate && t.Name != adminapi.FollowerRate {
 			others = append(others, t)
 			continue
 		}
@@ -111,7 +111,7 @@ func (r Run) clearOthers(ctx context.Context, o observation, record Record, conf
 	}
 	var running, stuck []Move
 	var down []int32
-	for _, other := range slices.SortedFunc(maps.Values(others), func(a, b broker.Reassignment) int { return strings.Compare(a.String(), b.String()) }) {
+	for _, other := range slices.SortedFunc(maps.Values(others), func(a, b adminapi.Reassignment) int { return strings.Compare(a.String(), b.String()) }) {
 		m := Move{Topic: other.Topic, ID: other.Partition, From: other.Original(), To: other.Target()}
 		if ids := downBrokers(o.view, other.Adding); len(ids) > 0 {
 			stuck, down = append(stuck, m), append(down, ids[0])
@@ -144,7 +144,7 @@ func (r Run) clearOthers(ctx context.Context, o observation, record Record, conf
 
 // rate returns the replication throttle on record in bytes per second, or 0.
 func (r Record) rate() (rate int64) {
-	if i := slices.IndexFunc(r.Throttles, func(t Throttle) bool { return t.Name == broker.LeaderRate }); i >= 0 {
+	if i := slices.IndexFunc(r.Throttles, func(t Throttle) bool { return t.Name == adminapi.LeaderRate }); i >= 0 {
 		rate, _ = strconv.ParseInt(r.Throttles[i].Value, 10, 64)
 	}
 	return rate

@@ -8,15 +8,15 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/ops/internal/connection"
-	"weir/provision/broker"
+	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
-	"weir/provision/kafka/throttle"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/data/throttle"
 	"weir/provision/remote"
 )
 
 // oneBroker returns a session and the mock broker behind it, which serves the given responses.
-func oneBroker(t *testing.T, responses map[string]sarama.MockResponse) (*connection.Session, *sarama.MockBroker) {
+func oneBroker(t *testing.T, responses map[string]sarama.MockResponse) (*opsconn.Session, *sarama.MockBroker) {
 	t.Helper()
 	server := sarama.NewMockBroker(t, 1)
 	t.Cleanup(server.Close)
@@ -32,11 +32,11 @@ func oneBroker(t *testing.T, responses map[string]sarama.MockResponse) (*connect
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, err := connection.Open(t.Context(), inventory.Cluster{
+	s, err := opsconn.Open(t.Context(), inventory.Cluster{
 		Name:     "test",
 		Machines: []inventory.Machine{{Name: "node1", Address: "127.0.0.1", Host: remote.Host{Name: "node1", Address: "127.0.0.1"}}},
 		Kafka:    &inventory.Kafka{Version: "3.9.2", Brokers: map[string]int32{"node1": 1}, Port: n},
-	}, connection.Options{})
+	}, opsconn.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,7 +55,7 @@ func countRequests[T any](b *sarama.MockBroker) int {
 // If a broker reports config changes late, the throttle must still be removed, and the next batch must not
 // mistake it for another tool's.
 func TestThrottles_ToleratePropagationDelay(t *testing.T) {
-	rate := Throttle{Broker: 1, Name: broker.LeaderRate, Value: "1000"}
+	rate := Throttle{Broker: 1, Name: adminapi.LeaderRate, Value: "1000"}
 	none := &sarama.DescribeConfigsResponse{Version: 2, Resources: []*sarama.ResourceResponse{{Type: sarama.BrokerResource, Name: "1"}}}
 	made := &sarama.DescribeConfigsResponse{Version: 2, Resources: []*sarama.ResourceResponse{{
 		Type: sarama.BrokerResource, Name: "1",
@@ -120,11 +120,11 @@ func TestLeftover_FindsBrokerAndTopicThrottles(t *testing.T) {
 		}}}
 	}
 	s, _ := oneBroker(t, map[string]sarama.MockResponse{"DescribeConfigsRequest": sarama.NewMockSequence(
-		configResponse(sarama.BrokerResource, "1", broker.LeaderRate, "1000", sarama.SourceDynamicBroker),
-		configResponse(sarama.TopicResource, "t", broker.LeaderReplicas, "0:1", sarama.SourceTopic),
+		configResponse(sarama.BrokerResource, "1", adminapi.LeaderRate, "1000", sarama.SourceDynamicBroker),
+		configResponse(sarama.TopicResource, "t", adminapi.LeaderReplicas, "0:1", sarama.SourceTopic),
 	)})
 	got, err := Leftover(t.Context(), s)
-	want := []Throttle{{Broker: 1, Name: broker.LeaderRate, Value: "1000"}, {Topic: "t", Name: broker.LeaderReplicas, Value: "0:1"}}
+	want := []Throttle{{Broker: 1, Name: adminapi.LeaderRate, Value: "1000"}, {Topic: "t", Name: adminapi.LeaderReplicas, Value: "0:1"}}
 	if err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %v, %v; want %v", got, err, want)
 	}

@@ -10,17 +10,17 @@ import (
 
 	"github.com/cenkalti/backoff/v5"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
 	"weir/provision/fleet"
-	"weir/provision/hint"
+	"weir/provision/fleet/progress"
+	"weir/provision/fleet/rollout"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/throttle"
+	"weir/provision/kafka/data/throttle"
 	"weir/provision/machine"
-	"weir/provision/phrase"
-	"weir/provision/progress"
-	"weir/provision/rollout"
-	"weir/provision/timeout"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
+	"weir/provision/remote/timeout"
 )
 
 const (
@@ -38,7 +38,7 @@ const (
 
 // Run executes a plan.
 type Run struct {
-	Session *connection.Session
+	Session *opsconn.Session
 	Log     *Log
 	// Rate is the per-broker throttle in bytes per second. Zero disables throttling.
 	Rate int64

@@ -8,15 +8,15 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/topic"
-	"weir/provision/broker"
 	"weir/provision/inventory"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
 )
 
 // newRun returns a run with an empty record, and the output that it reports.
-func newRun(t *testing.T, s *connection.Session) (Run, *strings.Builder) {
+func newRun(t *testing.T, s *opsconn.Session) (Run, *strings.Builder) {
 	t.Helper()
 	log, _, err := OpenLog(t.TempDir())
 	if err != nil {
@@ -73,7 +73,7 @@ func TestObservation_State(t *testing.T) {
 			o := observation{view: view(c.brokers)}
 			o.view.Partitions = c.partitions
 			if c.inProgress {
-				o.reassignments = map[topic.Partition]broker.Reassignment{m.partition(): {}}
+				o.reassignments = map[topic.Partition]adminapi.Reassignment{m.partition(): {}}
 			}
 			if got := o.state(m); got != c.want {
 				t.Errorf("got state %d, want %d", got, c.want)
@@ -84,7 +84,7 @@ func TestObservation_State(t *testing.T) {
 
 // toDeadBroker returns a cluster in which t-0 moves from broker 1 to broker 2, which is down. The controller lists the
 // move that many times.
-func toDeadBroker(t *testing.T, listings int, original int32) (*connection.Session, *sarama.MockBroker) {
+func toDeadBroker(t *testing.T, listings int, original int32) (*opsconn.Session, *sarama.MockBroker) {
 	active := &sarama.ListPartitionReassignmentsResponse{}
 	active.AddBlock("t", 0, []int32{2, original}, []int32{2}, []int32{original})
 	accepted := &sarama.AlterPartitionReassignmentsResponse{}
@@ -103,7 +103,7 @@ func TestDeadBroker(t *testing.T) {
 		s, server := toDeadBroker(t, 2, 1)
 		s.Cluster.Kafka.Brokers["node2"] = 2
 		r, out := newRun(t, s)
-		throttle := Throttle{Broker: 2, Name: broker.LeaderRate, Value: "1"}
+		throttle := Throttle{Broker: 2, Name: adminapi.LeaderRate, Value: "1"}
 		err := r.Resume(t.Context(), Record{Moves: moves, Throttles: []Throttle{throttle}}, nil)
 		if err != nil || cancellations(server) != 1 || !r.Log.holds(throttle) {
 			t.Errorf("got %v after %d cancellations, holding %v\n%s", err, cancellations(server), r.Log.held, out)
@@ -146,14 +146,14 @@ func TestDeadBroker(t *testing.T) {
 
 func TestDeclaredThrottle_Stays(t *testing.T) {
 	configs := sarama.NewMockWrapper(&sarama.DescribeConfigsResponse{Version: 2, Resources: []*sarama.ResourceResponse{
-		{Type: sarama.TopicResource, Name: "t", Configs: []*sarama.ConfigEntry{{Name: broker.LeaderReplicas, Value: "*", Source: sarama.SourceTopic}}},
+		{Type: sarama.TopicResource, Name: "t", Configs: []*sarama.ConfigEntry{{Name: adminapi.LeaderReplicas, Value: "*", Source: sarama.SourceTopic}}},
 		{Type: sarama.BrokerResource, Name: "1"},
 	}})
 	s, _ := oneBroker(t, map[string]sarama.MockResponse{"DescribeConfigsRequest": configs})
-	s.Cluster.Topics = []inventory.Topic{{Name: "t", Config: map[string]string{broker.LeaderReplicas: "*"}}}
+	s.Cluster.Topics = []inventory.Topic{{Name: "t", Config: map[string]string{adminapi.LeaderReplicas: "*"}}}
 	r, _ := newRun(t, s)
-	rate := Throttle{Broker: 1, Name: broker.LeaderRate, Value: "1"}
-	got, err := r.claim(t.Context(), []Throttle{rate, {Topic: "t", Name: broker.LeaderReplicas, Value: "0:1"}, {Topic: "deleted", Name: broker.LeaderReplicas, Value: "0:1"}})
+	rate := Throttle{Broker: 1, Name: adminapi.LeaderRate, Value: "1"}
+	got, err := r.claim(t.Context(), []Throttle{rate, {Topic: "t", Name: adminapi.LeaderReplicas, Value: "0:1"}, {Topic: "deleted", Name: adminapi.LeaderReplicas, Value: "0:1"}})
 	if err != nil || len(got) != 2 || got[0] != rate || got[1].Topic != "deleted" {
 		t.Errorf("claimed %v, %v; want all but the wildcard", got, err)
 	}
@@ -168,7 +168,7 @@ func TestLog_KeepsCordonAcrossBatches(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cordon := []Throttle{{Broker: 1, Name: broker.Cordoned, Value: broker.AllLogDirs}}
+	cordon := []Throttle{{Broker: 1, Name: adminapi.Cordoned, Value: adminapi.AllLogDirs}}
 	if err := errors.Join(log.hold(nil, cordon), log.Write(Record{Moves: []Move{{Topic: "t"}}}), log.Write(Record{}), log.Close()); err != nil {
 		t.Fatal(err)
 	}

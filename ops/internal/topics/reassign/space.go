@@ -5,8 +5,8 @@ import (
 
 	"weir/ops/internal/topics/topic"
 	"weir/ops/internal/ui/table"
-	"weir/provision/hint"
 	"weir/provision/kafka/cluster"
+	"weir/provision/message/hint"
 )
 
 // slack lets requested moves take 1/slack of the free space even on a disk that is above its limit, so that it blocks no small change.

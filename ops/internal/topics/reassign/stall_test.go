@@ -12,8 +12,8 @@ import (
 	"github.com/IBM/sarama"
 
 	"weir/ops/internal/topics/topic"
-	"weir/provision/broker"
-	"weir/provision/hint"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/message/hint"
 )
 
 func TestAwait_LastsWhileCopying(t *testing.T) {
@@ -53,7 +53,7 @@ func TestAwait_LastsWhileCopying(t *testing.T) {
 }
 
 func TestStall_KeepsThrottleUntilNextRunChangesIt(t *testing.T) {
-	slow, fast := Throttle{Broker: 1, Name: broker.LeaderRate, Value: "1000"}, Throttle{Broker: 1, Name: broker.LeaderRate, Value: "9000"}
+	slow, fast := Throttle{Broker: 1, Name: adminapi.LeaderRate, Value: "1000"}, Throttle{Broker: 1, Name: adminapi.LeaderRate, Value: "9000"}
 	active := &sarama.ListPartitionReassignmentsResponse{}
 	active.AddBlock("t", 0, []int32{1, 2}, []int32{1}, []int32{2})
 	s, server := oneBroker(t, map[string]sarama.MockResponse{

@@ -9,14 +9,14 @@ import (
 	"strconv"
 	"strings"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
-	"weir/provision/broker"
-	"weir/provision/hint"
+	"weir/provision/fleet/rollout"
 	"weir/provision/inventory"
-	"weir/provision/kafka/throttle"
-	"weir/provision/rollout"
-	"weir/provision/timeout"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/data/throttle"
+	"weir/provision/message/hint"
+	"weir/provision/remote/timeout"
 )
 
 // Throttle is a throttle or a cordon of a run.
@@ -44,19 +44,19 @@ func throttles(moves []Move, rate int64, registered map[int32]string) []Throttle
 	for _, id := range slices.Sorted(maps.Keys(brokers)) {
 		if _, ok := registered[id]; ok {
 			value := strconv.FormatInt(rate, 10)
-			all = append(all, Throttle{Broker: id, Name: broker.LeaderRate, Value: value}, Throttle{Broker: id, Name: broker.FollowerRate, Value: value})
+			all = append(all, Throttle{Broker: id, Name: adminapi.LeaderRate, Value: value}, Throttle{Broker: id, Name: adminapi.FollowerRate, Value: value})
 		}
 	}
 	for _, topic := range slices.Sorted(maps.Keys(leaders)) {
 		all = append(all,
-			Throttle{Topic: topic, Name: broker.LeaderReplicas, Value: strings.Join(leaders[topic], ",")},
-			Throttle{Topic: topic, Name: broker.FollowerReplicas, Value: strings.Join(followers[topic], ",")})
+			Throttle{Topic: topic, Name: adminapi.LeaderReplicas, Value: strings.Join(leaders[topic], ",")},
+			Throttle{Topic: topic, Name: adminapi.FollowerReplicas, Value: strings.Join(followers[topic], ",")})
 	}
 	return all
 }
 
 // current is like [throttle.Read], but retries on errors.
-func current(ctx context.Context, s *connection.Session, group []Throttle) (values throttle.Values, err error) {
+func current(ctx context.Context, s *opsconn.Session, group []Throttle) (values throttle.Values, err error) {
 	err = rollout.Wait(ctx, timeout.Scaled(ctx, settleTimeout), func(ctx context.Context) error {
 		values, err = throttle.Read(ctx, s, group)
 		return err
@@ -80,7 +80,7 @@ func (r Run) claim(ctx context.Context, wanted []Throttle) (ours []Throttle, err
 			switch {
 			case found.Value == "" || r.Log.holds(found):
 				ours = append(ours, t)
-			case found.Value == broker.AllReplicas:
+			case found.Value == adminapi.AllReplicas:
 			default:
 				conflicts = append(conflicts, fmt.Sprintf("%s is %s", t, table.Clean(found.Value)))
 				if declared(r.Session.Cluster, t) {

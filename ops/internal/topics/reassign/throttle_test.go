@@ -7,7 +7,7 @@ import (
 	"reflect"
 	"testing"
 
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 )
 
 // All existing replicas are throttled as leaders, and only new replicas as followers. Unregistered brokers and
@@ -20,11 +20,11 @@ func TestThrottles_CoverOnlyMovingReplicas(t *testing.T) {
 	}
 	got := throttles(moves, 1000, map[int32]string{0: "", 1: "", 2: "", 3: "", 4: ""})
 	want := []Throttle{
-		{Broker: 0, Name: broker.LeaderRate, Value: "1000"}, {Broker: 0, Name: broker.FollowerRate, Value: "1000"},
-		{Broker: 1, Name: broker.LeaderRate, Value: "1000"}, {Broker: 1, Name: broker.FollowerRate, Value: "1000"},
-		{Broker: 2, Name: broker.LeaderRate, Value: "1000"}, {Broker: 2, Name: broker.FollowerRate, Value: "1000"},
-		{Topic: "t", Name: broker.LeaderReplicas, Value: "0:0,0:1,1:9"},
-		{Topic: "t", Name: broker.FollowerReplicas, Value: "0:2,1:0"},
+		{Broker: 0, Name: adminapi.LeaderRate, Value: "1000"}, {Broker: 0, Name: adminapi.FollowerRate, Value: "1000"},
+		{Broker: 1, Name: adminapi.LeaderRate, Value: "1000"}, {Broker: 1, Name: adminapi.FollowerRate, Value: "1000"},
+		{Broker: 2, Name: adminapi.LeaderRate, Value: "1000"}, {Broker: 2, Name: adminapi.FollowerRate, Value: "1000"},
+		{Topic: "t", Name: adminapi.LeaderReplicas, Value: "0:0,0:1,1:9"},
+		{Topic: "t", Name: adminapi.FollowerReplicas, Value: "0:2,1:0"},
 	}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("of %v came\n%v, want\n%v", moves, got, want)
@@ -37,7 +37,7 @@ func TestLog_PersistsAndIsExclusive(t *testing.T) {
 	if err != nil || !left.empty() {
 		t.Fatalf("a first run: left %+v, %v", left, err)
 	}
-	record := Record{Moves: []Move{{Topic: "t", From: []int32{1}, To: []int32{2}}}, Throttles: []Throttle{{Broker: 1, Name: broker.LeaderRate, Value: "5"}}}
+	record := Record{Moves: []Move{{Topic: "t", From: []int32{1}, To: []int32{2}}}, Throttles: []Throttle{{Broker: 1, Name: adminapi.LeaderRate, Value: "5"}}}
 	if err := first.Write(record); err != nil {
 		t.Fatal(err)
 	}

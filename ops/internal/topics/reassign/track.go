@@ -8,18 +8,18 @@ import (
 	"time"
 
 	"weir/ops/internal/topics/topic"
-	"weir/provision/broker"
-	"weir/provision/hint"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/throttle"
-	"weir/provision/phrase"
-	"weir/provision/timeout"
+	"weir/provision/kafka/data/throttle"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
+	"weir/provision/remote/timeout"
 )
 
 // observation is the result of one poll of the cluster.
 type observation struct {
 	view          cluster.View
-	reassignments map[topic.Partition]broker.Reassignment
+	reassignments map[topic.Partition]adminapi.Reassignment
 }
 
 func (r Run) observe(ctx context.Context) (o observation, err error) {
@@ -27,7 +27,7 @@ func (r Run) observe(ctx context.Context) (o observation, err error) {
 	if err != nil {
 		return o, err
 	}
-	o.reassignments = map[topic.Partition]broker.Reassignment{}
+	o.reassignments = map[topic.Partition]adminapi.Reassignment{}
 	for _, one := range all {
 		o.reassignments[topic.Partition{Topic: one.Topic, ID: one.Partition}] = one
 	}

@@ -7,10 +7,10 @@ import (
 
 	"weir/ops/internal/topics/topic"
 	"weir/ops/internal/topics/traffic"
-	"weir/provision/hint"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/demotion"
-	"weir/provision/phrase"
+	"weir/provision/kafka/procedure/demotion"
+	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 )
 
 // Loads are multiples of a broker's fair share. A plan starts above trafficTolerance and aims far below it, so that the noise

@@ -15,7 +15,7 @@ import (
 	"weir/ops/internal/topics/topic"
 	"weir/ops/internal/topics/traffic"
 	"weir/ops/internal/ui/table"
-	"weir/provision/broker"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
 )
 
@@ -263,7 +263,7 @@ partition clicks-0 is too hot to balance: its writes of 20 MiB/s and reads of 0 
 func TestTraffic_RespectsBrokerLimits(t *testing.T) {
 	for name, restrict := range map[string]func(*busyCluster){
 		"full disk": func(c *busyCluster) { c.disks[3].Dirs[0].UsableBytes = c.disks[3].Dirs[0].TotalBytes / 10 },
-		"cordon":    func(c *busyCluster) { c.Cordons = map[int32]broker.Cordon{3: {All: true}} },
+		"cordon":    func(c *busyCluster) { c.Cordons = map[int32]adminapi.Cordon{3: {All: true}} },
 		"demotion":  func(c *busyCluster) { c.Demotions = []cluster.Demotion{{Broker: 3}} },
 	} {
 		c := skewed(3)

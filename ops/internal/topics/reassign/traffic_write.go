@@ -10,7 +10,7 @@ import (
 	"weir/ops/internal/topics/traffic"
 	"weir/ops/internal/ui/table"
 	"weir/provision/kafka/cluster"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 )
 
 // Traffic describes the sample on which a plan is based.

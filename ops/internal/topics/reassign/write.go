@@ -11,7 +11,7 @@ import (
 	"weir/ops/internal/topics/traffic"
 	"weir/ops/internal/ui/table"
 	"weir/provision/kafka/cluster"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 )
 
 // Document is the structured output of a reassignment plan. Its JSON form is stable: fields are only ever

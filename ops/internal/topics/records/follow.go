@@ -14,7 +14,7 @@ import (
 	"github.com/IBM/sarama"
 
 	"weir/jobs/fetch"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 // idleInterval is how long to wait for a record before asking the leader whether any remain. A fetch that finds

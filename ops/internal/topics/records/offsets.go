@@ -6,7 +6,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 // End returns a partition's end offset, which is the offset of the next record to be written.

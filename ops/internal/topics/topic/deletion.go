@@ -11,13 +11,13 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
-	"weir/provision/broker"
-	"weir/provision/hint"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/client/rawrequest"
 	"weir/provision/kafka/cluster"
-	"weir/provision/timeout"
-	"weir/provision/wire"
+	"weir/provision/message/hint"
+	"weir/provision/remote/timeout"
 )
 
 // deletionTimeout is how long a leader waits for its followers to advance their log start offsets.
@@ -45,7 +45,7 @@ type Cut struct {
 
 // PlanDeletion plans to delete the records before a time or, if that is zero, before an offset. ids selects the partitions. It may be
 // empty for all of them, except with an offset, which means something different in each partition.
-func PlanDeletion(ctx context.Context, s *connection.Session, name string, ids []int32, offset int64, before time.Time) (d Deletion, _ error) {
+func PlanDeletion(ctx context.Context, s *opsconn.Session, name string, ids []int32, offset int64, before time.Time) (d Deletion, _ error) {
 	view, err := s.View(ctx)
 	if err != nil {
 		return d, err
@@ -67,7 +67,7 @@ func PlanDeletion(ctx context.Context, s *connection.Session, name string, ids [
 	if !before.IsZero() {
 		newer, noNewer = Offsets(ctx, s, view, partitions, max(0, before.UnixMilli())) // negative times have special meanings
 	}
-	if err := cmp.Or(wire.JoinErrors(failed), wire.JoinErrors(noNewer)); err != nil {
+	if err := cmp.Or(rawrequest.JoinErrors(failed), rawrequest.JoinErrors(noNewer)); err != nil {
 		return d, fmt.Errorf("cannot fetch the offsets: %w", err)
 	}
 	d = Deletion{Topic: name, UnreadBy: map[string]int64{}, topicID: partitions[0].TopicID}
@@ -113,7 +113,7 @@ func (d Deletion) Unread(partition int32, committed int64) int64 {
 }
 
 // Apply deletes the records, unless the topic has been recreated since the plan. The error names each partition that failed.
-func (d Deletion) Apply(ctx context.Context, s *connection.Session) error {
+func (d Deletion) Apply(ctx context.Context, s *opsconn.Session) error {
 	view, err := s.View(ctx)
 	if err != nil {
 		return err
@@ -135,7 +135,7 @@ func (d Deletion) Apply(ctx context.Context, s *connection.Session) error {
 	}
 	access := s.Access()
 	access.Answer += deletionTimeout
-	responses, errs := broker.QueryAll(ctx, access.Config(ctx), leaders, func(id int32, b *sarama.Broker) (*sarama.DeleteRecordsResponse, error) {
+	responses, errs := adminapi.QueryAll(ctx, access.Config(ctx), leaders, func(id int32, b *sarama.Broker) (*sarama.DeleteRecordsResponse, error) {
 		return b.DeleteRecords(&sarama.DeleteRecordsRequest{Version: 1, Timeout: timeout.Scaled(ctx, deletionTimeout),
 			Topics: map[string]*sarama.DeleteRecordsRequestTopic{d.Topic: {PartitionOffsets: cuts[id]}}})
 	})
@@ -146,7 +146,7 @@ func (d Deletion) Apply(ctx context.Context, s *connection.Session) error {
 			}
 		}
 	}
-	return hint.Wrap(wire.JoinErrors(failed), "other records may have been deleted; check the offsets with `ops topic describe %s`", d.Topic)
+	return hint.Wrap(rawrequest.JoinErrors(failed), "other records may have been deleted; check the offsets with `ops topic describe %s`", d.Topic)
 }
 
 func (d Deletion) result(r *sarama.DeleteRecordsResponse, id int32) error {
@@ -157,7 +157,7 @@ func (d Deletion) result(r *sarama.DeleteRecordsResponse, id int32) error {
 	case sarama.ErrPolicyViolation:
 		return errors.New("records can be deleted only if the topic's cleanup.policy includes delete")
 	default:
-		return broker.ResponseError(code, nil)
+		return adminapi.ResponseError(code, nil)
 	}
 }
 

@@ -12,14 +12,14 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
-	"weir/provision/broker"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/internaltopic"
-	"weir/provision/phrase"
+	"weir/provision/kafka/data/internaltopic"
+	"weir/provision/message/phrase"
 )
 
 // Description describes one topic in detail. Its JSON form is stable: fields are only ever added.
@@ -63,7 +63,7 @@ type State struct {
 }
 
 // Describe describes one topic. It returns kafka.ErrNoTopic if the topic does not exist.
-func Describe(ctx context.Context, s *connection.Session, name string) (Description, error) {
+func Describe(ctx context.Context, s *opsconn.Session, name string) (Description, error) {
 	view, err := s.View(ctx)
 	if err != nil {
 		return Description{}, err
@@ -80,7 +80,7 @@ func Describe(ctx context.Context, s *connection.Session, name string) (Descript
 		return Description{}, current.NoTopic(name)
 	}
 	d.Problems, d.Unknown = problems(s.Cluster, view, sizeErrs), unknown
-	if d.Config, err = Config(ctx, s, view, name); s.IsClient() && connection.IsDenied(err) {
+	if d.Config, err = Config(ctx, s, view, name); s.IsClient() && opsconn.IsDenied(err) {
 		d.Unknown = append(d.Unknown, "settings (requires DescribeConfigs on topic "+name+")")
 	} else if err != nil {
 		d.Problems = append(d.Problems, err.Error())
@@ -131,9 +131,9 @@ func (d *Description) compare(declared []inventory.Topic) {
 }
 
 // Config returns a topic's config overrides, without defaults.
-func Config(ctx context.Context, s *connection.Session, view cluster.View, name string) (map[string]string, error) {
-	return connection.QueryAny(ctx, s, view.Brokers, func(b *sarama.Broker) (map[string]string, error) {
-		overrides, err := broker.TopicOverrides(b, name)
+func Config(ctx context.Context, s *opsconn.Session, view cluster.View, name string) (map[string]string, error) {
+	return opsconn.QueryAny(ctx, s, view.Brokers, func(b *sarama.Broker) (map[string]string, error) {
+		overrides, err := adminapi.TopicOverrides(b, name)
 		if err != nil {
 			return nil, err
 		}

@@ -10,13 +10,13 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
-	"weir/provision/broker"
 	"weir/provision/inventory"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/client/rawrequest"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/internaltopic"
-	"weir/provision/wire"
+	"weir/provision/kafka/data/internaltopic"
 )
 
 // List holds the topics of a cluster. Its JSON form is stable: fields are only ever added.
@@ -45,7 +45,7 @@ type Summary struct {
 }
 
 // ListAll lists the topics, sorted by name. It includes Kafka's internal topics only if internal is true.
-func ListAll(ctx context.Context, s *connection.Session, internal bool) (List, error) {
+func ListAll(ctx context.Context, s *opsconn.Session, internal bool) (List, error) {
 	view, err := s.View(ctx)
 	if err != nil {
 		return List{}, err
@@ -82,10 +82,10 @@ const unknownDeclarations = "declarations (requires the stack)"
 
 // permittedSizes is like [Sizes], but returns nil and a reason if a client may not read them. Before Kafka 3.2, a denied request
 // has no error and no directories.
-func permittedSizes(ctx context.Context, s *connection.Session, view cluster.View) (_ map[int32]Disk, failed map[int32]error, unknown []string) {
+func permittedSizes(ctx context.Context, s *opsconn.Session, view cluster.View) (_ map[int32]Disk, failed map[int32]error, unknown []string) {
 	sizes, failed := Sizes(ctx, s, view.Brokers)
 	for id := range view.Brokers {
-		if s.IsClient() && (connection.IsDenied(failed[id]) || failed[id] == nil && len(sizes[id].Dirs) == 0) {
+		if s.IsClient() && (opsconn.IsDenied(failed[id]) || failed[id] == nil && len(sizes[id].Dirs) == 0) {
 			return nil, nil, []string{"sizes (requires Describe on the cluster)"}
 		}
 	}
@@ -121,15 +121,15 @@ func problems(c inventory.Cluster, view cluster.View, failed map[int32]error) []
 
 // The types that identify a partition and describe the log directories of a broker.
 type (
-	Partition = wire.Partition
-	Disk      = broker.Disk
-	Replica   = broker.Replica
-	Dir       = broker.Dir
+	Partition = rawrequest.Partition
+	Disk      = adminapi.Disk
+	Replica   = adminapi.Replica
+	Dir       = adminapi.Dir
 )
 
 // Sizes fetches the log directories and replica sizes of each broker.
-func Sizes(ctx context.Context, s *connection.Session, brokers map[int32]string) (map[int32]Disk, map[int32]error) {
-	return connection.QueryAll(ctx, s, brokers, func(_ int32, b *sarama.Broker) (Disk, error) { return broker.ReadDisk(b) })
+func Sizes(ctx context.Context, s *opsconn.Session, brokers map[int32]string) (map[int32]Disk, map[int32]error) {
+	return opsconn.QueryAll(ctx, s, brokers, func(_ int32, b *sarama.Broker) (Disk, error) { return adminapi.ReadDisk(b) })
 }
 
 // WriteList writes topics as a table.

@@ -7,10 +7,10 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
+	"weir/provision/kafka/client/rawrequest"
 	"weir/provision/kafka/cluster"
-	"weir/provision/timeout"
-	"weir/provision/wire"
+	"weir/provision/remote/timeout"
 )
 
 // Earliest is the timestamp for which [Offsets] returns the log start offsets.
@@ -18,19 +18,19 @@ const Earliest = sarama.OffsetOldest
 
 // Offsets queries the partitions' leaders concurrently for the first offset at or after the timestamp when. The
 // offset is -1 if there is no such record. The second map holds the errors by partition.
-func Offsets(ctx context.Context, s *connection.Session, view cluster.View, partitions []cluster.Partition, when int64) (map[Partition]int64, map[Partition]error) {
+func Offsets(ctx context.Context, s *opsconn.Session, view cluster.View, partitions []cluster.Partition, when int64) (map[Partition]int64, map[Partition]error) {
 	config := s.Access().Config(ctx)
 	return cluster.QueryLeaders(ctx, config, view, partitions, func(b *sarama.Broker, led []Partition) (map[Partition]int64, map[Partition]error, error) {
-		return wire.Offsets(b, sarama.NewOffsetRequest(config.Version), led, when)
+		return rawrequest.Offsets(b, sarama.NewOffsetRequest(config.Version), led, when)
 	})
 }
 
 // Logs returns the offsets or an error for each selected partition, and the view that has their current leaders.
-func Logs(ctx context.Context, s *connection.Session, view cluster.View, selected func(cluster.Partition) bool) (last cluster.View, logs map[Partition]wire.Log, failed map[Partition]error) {
+func Logs(ctx context.Context, s *opsconn.Session, view cluster.View, selected func(cluster.Partition) bool) (last cluster.View, logs map[Partition]rawrequest.Log, failed map[Partition]error) {
 	followLeaders(ctx, view, s.View, func(view cluster.View) error {
 		last = view
 		logs, failed = view.Logs(ctx, s.Access().Config(ctx), view.With(selected))
-		return wire.JoinErrors(failed)
+		return rawrequest.JoinErrors(failed)
 	})
 	return last, logs, failed
 }

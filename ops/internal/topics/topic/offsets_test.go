@@ -7,8 +7,8 @@ import (
 
 	"github.com/IBM/sarama"
 
+	"weir/provision/kafka/client/rawrequest"
 	"weir/provision/kafka/cluster"
-	"weir/provision/wire"
 )
 
 func TestFollowLeaders(t *testing.T) {
@@ -28,7 +28,7 @@ func TestFollowLeaders(t *testing.T) {
 				if reads++; v.Controller == c.settled {
 					return nil
 				}
-				return wire.JoinErrors(map[Partition]error{{Topic: "t"}: c.err})
+				return rawrequest.JoinErrors(map[Partition]error{{Topic: "t"}: c.err})
 			})
 			if reads != c.reads {
 				t.Errorf("%v until view %d: got %d reads, want %d", c.err, c.settled, reads, c.reads)

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/provision/kafka/cluster"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 )
 
 // UncleanLeader is the candidate for an unclean election: the replica of a leaderless partition that has the
@@ -28,7 +28,7 @@ func (l UncleanLeader) String() string {
 
 // UncleanLeaders finds a candidate for each leaderless partition. The error lists the partitions that have no
 // replica on a running broker, and the partitions for which Kafka would elect a different replica.
-func UncleanLeaders(ctx context.Context, s *connection.Session, admin *cluster.Admin, view cluster.View) ([]UncleanLeader, error) {
+func UncleanLeaders(ctx context.Context, s *opsconn.Session, admin *cluster.Admin, view cluster.View) ([]UncleanLeader, error) {
 	offline := view.With(cluster.Partition.Offline)
 	if len(offline) == 0 {
 		return nil, nil
@@ -55,7 +55,7 @@ func UncleanLeaders(ctx context.Context, s *connection.Session, admin *cluster.A
 
 // highWatermarks reads the checkpointed high watermarks from the machines of the eligible brokers, by broker
 // ID. It omits brokers whose data or machine is gone.
-func highWatermarks(ctx context.Context, s *connection.Session, offline []cluster.Partition) map[int32]map[string]int64 {
+func highWatermarks(ctx context.Context, s *opsconn.Session, offline []cluster.Partition) map[int32]map[string]int64 {
 	all := map[int32]map[string]int64{}
 	for machine, disk := range s.BrokerDisks() {
 		id := s.Cluster.Kafka.Brokers[machine]

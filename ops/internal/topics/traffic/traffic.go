@@ -13,11 +13,11 @@ import (
 	"github.com/IBM/sarama"
 
 	"weir/jobs/throughput"
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
+	"weir/provision/kafka/client/rawrequest"
 	"weir/provision/kafka/cluster"
-	"weir/provision/timeout"
-	"weir/provision/wire"
+	"weir/provision/remote/timeout"
 )
 
 // Rate is the traffic of one or more partitions.
@@ -29,7 +29,7 @@ type Sample struct {
 	// View is the metadata at the start of the sample.
 	View cluster.View
 	// Rates omits the partitions whose leader did not respond twice.
-	Rates map[wire.Partition]Rate
+	Rates map[rawrequest.Partition]Rate
 	// GroupsErr is set if the offsets of some groups are missing, so that the reads may be too low.
 	GroupsErr error
 }
@@ -45,7 +45,7 @@ const (
 )
 
 // Measure observes all partitions for a duration. It fails only if there is no metadata or ctx is canceled.
-func Measure(ctx context.Context, s *connection.Session, duration time.Duration) (Sample, error) {
+func Measure(ctx context.Context, s *opsconn.Session, duration time.Duration) (Sample, error) {
 	view, err := s.AnyMetadata(ctx)
 	if err != nil {
 		return Sample{}, err
@@ -79,14 +79,14 @@ func Measure(ctx context.Context, s *connection.Session, duration time.Duration)
 }
 
 // observe adds the logs of all leaders to meter, and reports whether none is missing.
-func observe(ctx context.Context, s *connection.Session, view cluster.View, meter *throughput.Meter) (complete bool) {
-	led, missing := map[int32][]wire.Partition{}, 0
+func observe(ctx context.Context, s *opsconn.Session, view cluster.View, meter *throughput.Meter) (complete bool) {
+	led, missing := map[int32][]rawrequest.Partition{}, 0
 	for _, p := range view.Partitions {
 		if !p.Offline() {
 			led[p.Leader], missing = append(led[p.Leader], p.Key()), missing+1
 		}
 	}
-	responses, _ := connection.QueryAll(ctx, s, view.Brokers, func(id int32, b *sarama.Broker) (map[wire.Partition]throughput.Log, error) {
+	responses, _ := opsconn.QueryAll(ctx, s, view.Brokers, func(id int32, b *sarama.Broker) (map[rawrequest.Partition]throughput.Log, error) {
 		return throughput.Observe(b, s.Config().Version, id, led[id])
 	})
 	for _, logs := range responses {
@@ -97,7 +97,7 @@ func observe(ctx context.Context, s *connection.Session, view cluster.View, mete
 }
 
 // committed returns the offsets of all groups whose coordinators respond.
-func committed(ctx context.Context, s *connection.Session, view cluster.View) (throughput.Commits, error) {
+func committed(ctx context.Context, s *opsconn.Session, view cluster.View) (throughput.Commits, error) {
 	all, failed := s.Groups(ctx, view).ReadAll(ctx)
 	var errs []error
 	for _, id := range slices.Sorted(maps.Keys(failed)) {

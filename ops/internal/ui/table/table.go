@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/term"
 
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 )
 
 // Style describes the display capabilities of an output. The zero value is plain ASCII.

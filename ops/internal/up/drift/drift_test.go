@@ -12,7 +12,7 @@ import (
 	"weir/ops/internal/indent"
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
-	"weir/provision/mount"
+	"weir/provision/machine/mount"
 	"weir/testenv/golden"
 )
 

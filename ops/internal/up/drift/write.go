@@ -10,8 +10,8 @@ import (
 	"weir/ops/internal/ui/table"
 	"weir/provision/connect/connector"
 	"weir/provision/machine"
-	"weir/provision/mount"
-	"weir/provision/phrase"
+	"weir/provision/machine/mount"
+	"weir/provision/message/phrase"
 )
 
 // WriteText writes the report in human-readable form: one line per difference, followed by its diff if there is

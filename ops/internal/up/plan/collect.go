@@ -8,7 +8,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/common/apitype"
 
 	"weir/ops/internal/drive"
-	"weir/provision/runlog"
+	"weir/provision/workstation/runlog"
 )
 
 // Collector collects the engine's events during a preview. Its Event method is a drive.Observer.

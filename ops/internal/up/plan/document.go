@@ -12,12 +12,12 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/catalog"
 	"weir/provision/component"
+	"weir/provision/component/catalog"
 	"weir/provision/fleet"
-	"weir/provision/kafka/expiry"
+	"weir/provision/kafka/data/expiry"
 	"weir/provision/machine"
-	"weir/provision/runlog"
+	"weir/provision/workstation/runlog"
 )
 
 // Document describes the changes that ops up would make. Later versions only add fields.

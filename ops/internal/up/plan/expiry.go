@@ -2,8 +2,8 @@ package plan
 
 import (
 	"weir/ops/internal/ui/table"
-	"weir/provision/kafka/expiry"
-	"weir/provision/phrase"
+	"weir/provision/kafka/data/expiry"
+	"weir/provision/message/phrase"
 )
 
 // maxShortened is the number of topics without expiring records above which the summary only counts them.

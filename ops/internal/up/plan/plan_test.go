@@ -15,9 +15,9 @@ import (
 	"weir/ops/internal/ui/markdown"
 	"weir/ops/internal/ui/table"
 	"weir/provision/fleet"
+	"weir/provision/fleet/rollout"
 	"weir/provision/machine"
-	"weir/provision/rollout"
-	"weir/provision/runlog"
+	"weir/provision/workstation/runlog"
 	"weir/testenv/golden"
 )
 

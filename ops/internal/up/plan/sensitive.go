@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"weir/ops/internal/ui/table"
-	"weir/provision/configdef"
+	"weir/provision/kafka/configdef"
 	"weir/provision/machine"
 )
 

@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"weir/ops/internal/ui/table"
-	"weir/provision/catalog"
+	"weir/provision/component/catalog"
 	"weir/provision/fleet"
 	"weir/provision/machine"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 )
 
 // WriteSummary writes a short form of the document: the change counts, the service interruptions in order, and

@@ -10,9 +10,9 @@ import (
 	"weir/ops/internal/ui/markdown"
 	"weir/ops/internal/ui/table"
 	"weir/provision/fleet"
-	"weir/provision/hint"
+	"weir/provision/fleet/rollout"
 	"weir/provision/machine"
-	"weir/provision/rollout"
+	"weir/provision/message/hint"
 )
 
 // Write writes the document in human-readable form: a summary, followed by each resource in execution order

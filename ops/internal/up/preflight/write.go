@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"weir/ops/internal/ui/table"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 	"weir/provision/preflight"
 )
 

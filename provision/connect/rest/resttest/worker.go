@@ -20,8 +20,8 @@ import (
 	"testing"
 	"time"
 
-	"weir/provision/certificate"
 	"weir/provision/connect/rest"
+	"weir/provision/kafka/security/certificate"
 	"weir/provision/remote"
 	"weir/testenv/child"
 )

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/internal/jaas"
+	"weir/provision/kafka/internal/jaas"
 	"weir/provision/remote"
 )
 

@@ -14,9 +14,9 @@ import (
 	"strings"
 	"sync"
 
-	"weir/provision/raftcert"
+	"weir/provision/kafka/security/raftcert"
 	"weir/provision/remote"
-	"weir/provision/reply"
+	"weir/provision/remote/reply"
 )
 
 // CacheDir holds the compiled checker and its temporary files. It is in memory, because those include private keys.

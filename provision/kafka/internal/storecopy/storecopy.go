@@ -12,10 +12,10 @@ import (
 
 	"weir/provision/kafka/internal/storecheck"
 	"weir/provision/kafka/listener"
-	"weir/provision/layout"
+	"weir/provision/kafka/security/servedcert"
 	"weir/provision/machine"
+	"weir/provision/machine/layout"
 	"weir/provision/remote"
-	"weir/provision/servedcert"
 )
 
 // Unit is the systemd unit of the service.

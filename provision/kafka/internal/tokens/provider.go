@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode"
 
-	"weir/provision/certificate"
+	"weir/provision/kafka/security/certificate"
 	"weir/provision/problem"
 )
 

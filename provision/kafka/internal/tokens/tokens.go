@@ -15,8 +15,8 @@ import (
 	"strings"
 
 	"weir/provision/machine"
+	"weir/provision/machine/systemd"
 	"weir/provision/remote"
-	"weir/provision/systemd"
 )
 
 // Class is the name of the callback handler.

@@ -15,7 +15,7 @@ import (
 	"weir/jobs/backup/archive"
 	"weir/jobs/backup/client"
 	"weir/jobs/fetch"
-	"weir/provision/logcompare"
+	"weir/provision/kafka/data/logcompare"
 )
 
 // chunkRecords is the number of records after which no more batches are decoded at once.

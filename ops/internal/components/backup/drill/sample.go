@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"weir/jobs/backup/archive"
-	"weir/provision/hint"
+	"weir/provision/message/hint"
 )
 
 // defaultTopics is the number of topics in a drill that names none.

@@ -8,12 +8,12 @@ import (
 
 	"weir/jobs/backup/archive"
 	"weir/jobs/backup/client"
-	"weir/ops/internal/connection"
+	"weir/ops/internal/opsconn"
 )
 
 const (
 	// nameFormat has the time of creation and a random number.
-	nameFormat = connection.DrillTopicPrefix + "%d-%08x"
+	nameFormat = opsconn.DrillTopicPrefix + "%d-%08x"
 	// maxDuration limits a drill, so that an older temporary topic cannot belong to a running one.
 	maxDuration = time.Hour
 	// deleteTimeout limits the cleanup, which also runs after an interrupt.

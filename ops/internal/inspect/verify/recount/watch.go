@@ -13,7 +13,7 @@ import (
 	"weir/jobs/popularity/snapshot"
 	"weir/ops/internal/topics/records"
 	"weir/provision/inventory"
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 // snapshotTail is the number of messages read from the end of the snapshot topic. With the article's few pages,

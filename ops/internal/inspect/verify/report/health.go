@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"weir/ops/internal/ui/table"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 )
 
 // The states of a cluster's health.

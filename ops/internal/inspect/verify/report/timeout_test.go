@@ -10,7 +10,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/provision/timeout"
+	"weir/provision/remote/timeout"
 )
 
 func TestIsTimeout(t *testing.T) {

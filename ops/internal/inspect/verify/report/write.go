@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"weir/ops/internal/ui/table"
-	"weir/provision/phrase"
+	"weir/provision/message/phrase"
 )
 
 // WriteTable writes the report as human-readable text: one line per check, followed by the findings and

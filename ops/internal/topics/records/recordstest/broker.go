@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"weir/jobs/fetch/fetchtest"
-	"weir/provision/broker/brokertest"
+	"weir/provision/kafka/client/brokertest"
 	"weir/provision/remote/remotetest"
 )
 

@@ -1,0 +1,29 @@
+package clusterresource
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/pulumi/pulumi/sdk/v3/go/property"
+
+	"weir/infra/internal/config"
+)
+
+func TestWarnings_NameMachinesWithoutInstanceID(t *testing.T) {
+	machine := func(name string, id property.Value) property.Value {
+		return property.New(map[string]property.Value{"name": property.New(name), InstanceIDKey: id})
+	}
+	in, err := readInputs(property.NewMap(map[string]property.Value{"machines": property.New([]property.Value{
+		machine("known", property.New("i-1")), machine("new", property.New(property.Computed)), machine("unset", property.Value{}),
+	})}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	identified := []config.Machine{{Name: "known"}, {Name: "new"}, {Name: "container", Container: true}}
+	if got := in.warnings(identified); len(got) > 0 {
+		t.Errorf("got %v, want no warning", got)
+	}
+	if got := in.warnings(append(identified, config.Machine{Name: "unset"})); len(got) != 1 || !strings.Contains(got[0].Message, "is not set for unset, so") {
+		t.Errorf("got %v, want one warning about the machine unset", got)
+	}
+}

@@ -1,0 +1,44 @@
+package rollcmd
+
+import (
+	"context"
+
+	"github.com/cenkalti/backoff/v5"
+
+	"weir/ops/internal/opsconn"
+	"weir/provision/fleet"
+	"weir/provision/machine/mount"
+	"weir/provision/remote/parallel"
+)
+
+// checkMounts returns an error if a server on one of the machines would restart without its disk. A running server keeps a
+// disk that was unmounted in the meantime. A machine that cannot be inspected is left to the gates.
+func checkMounts(ctx context.Context, s *opsconn.Session, machines ...string) error {
+	return parallel.Each(machines, func(name string) error {
+		dirs, _ := s.Mounts(ctx, name)
+		return mount.Refuse(name, dirs)
+	})
+}
+
+// requireMounts blocks the part if a disk is missing on one of its machines, and checks each machine again before it stops.
+func (p *Part) requireMounts(ctx context.Context, s *opsconn.Session) {
+	p.guard = mountGuard{p.guard, s}
+	if err := checkMounts(ctx, s, p.pending()...); err != nil {
+		p.block(err)
+	}
+}
+
+// mountGuard adds checkMounts to the gate before a restart.
+type mountGuard struct {
+	fleet.Restarter
+	session *opsconn.Session
+}
+
+func (g mountGuard) Actions() fleet.Actions {
+	a := g.Restarter.Actions()
+	check := func(ctx context.Context, machines []string) error {
+		return backoff.Permanent(checkMounts(ctx, g.session, machines...))
+	}
+	a.CanStop.After = append([]fleet.Action{{Do: check}}, a.CanStop.After...)
+	return a
+}

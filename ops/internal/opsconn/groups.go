@@ -1,0 +1,30 @@
+package opsconn
+
+import (
+	"context"
+	"maps"
+	"net"
+
+	"weir/jobs/groups"
+	"weir/provision/kafka/cluster"
+	"weir/provision/remote/timeout"
+)
+
+// Groups returns the reader of the groups of the cluster that view describes.
+func (s *Session) Groups(ctx context.Context, view cluster.View) groups.Cluster {
+	access := s.Access()
+	c := groups.Cluster{Brokers: maps.Clone(view.Brokers), Topics: map[string]int32{}, ClientID: access.Client, Timeout: timeout.Scaled(ctx, queryTimeout)}
+	for _, p := range view.Partitions {
+		c.Topics[p.Topic]++
+	}
+	c.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+		ctx, cancel := timeout.Limit(ctx, queryTimeout)
+		defer cancel()
+		conn, err := access.Dialer.DialContext(ctx, "tcp", address)
+		if err != nil {
+			return nil, &QueryError{address, err}
+		}
+		return conn, nil
+	}
+	return c
+}

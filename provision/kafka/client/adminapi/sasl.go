@@ -1,0 +1,66 @@
+package adminapi
+
+import (
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/IBM/sarama"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"weir/provision/kafka/client/rawrequest"
+)
+
+// Authenticate performs SASL authentication on a new connection, so that the client that uses it afterward
+// needs no SASL configuration. The mechanism must be PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512. Invalid credentials
+// result in [ErrWrongPassword].
+func Authenticate(conn io.ReadWriter, client string, l Login) error {
+	transport := rawrequest.NewClient(conn, client, maxResponseBytes)
+	handshake := kmsg.NewPtrSASLHandshakeRequest()
+	handshake.SetVersion(1) // version 1 wraps SASL tokens in Kafka requests (KIP-152)
+	handshake.Mechanism = l.Mechanism
+	raw, err := transport.Exchange(handshake)
+	if err != nil {
+		return err
+	}
+	if offered := raw.(*kmsg.SASLHandshakeResponse); offered.ErrorCode != 0 {
+		return fmt.Errorf("the broker does not support SASL mechanism %s; enabled mechanisms: %v", l.Mechanism, offered.SupportedMechanisms)
+	}
+	step := func(string) (string, error) { return "\x00" + l.User + "\x00" + l.Password, nil }
+	steps := 1
+	if l.Mechanism != sarama.SASLTypePlaintext {
+		if !rawrequest.IsSCRAM(l.Mechanism) {
+			return fmt.Errorf("SASL mechanism %s is not supported by weir", l.Mechanism)
+		}
+		scram := rawrequest.NewSCRAM(l.Mechanism)
+		if err := scram.Begin(l.User, l.Password, ""); err != nil {
+			return err
+		}
+		step, steps = scram.Step, 2
+	}
+	challenge := ""
+	for range steps {
+		token, err := step(challenge)
+		if err != nil {
+			return err
+		}
+		request := kmsg.NewPtrSASLAuthenticateRequest()
+		request.SASLAuthBytes = []byte(token)
+		raw, err := transport.Exchange(request)
+		if errors.Is(err, io.EOF) { // brokers before 1.0 close the connection on failure
+			return ErrWrongPassword
+		}
+		if err != nil {
+			return err
+		}
+		response := raw.(*kmsg.SASLAuthenticateResponse)
+		if response.ErrorCode != 0 {
+			return ErrWrongPassword
+		}
+		challenge = string(response.SASLAuthBytes)
+	}
+	if steps > 1 { // verify the broker's proof that it knows the password
+		_, err = step(challenge)
+	}
+	return err
+}

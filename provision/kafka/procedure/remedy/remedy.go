@@ -1,0 +1,97 @@
+// Package remedy describes an operator's next step for a problem with the controller quorum. A check chooses a
+// [Remedy], and only this package puts it into words.
+//
+// This package is not part of weir's public API.
+package remedy
+
+import (
+	"fmt"
+	"strings"
+
+	"weir/provision/message/hint"
+	"weir/provision/remote"
+)
+
+// RecoveryManual is the page that explains what to do after losing disks.
+const RecoveryManual = "docs/disaster-recovery.md"
+
+// Action is a kind of remedy.
+type Action int
+
+const (
+	// StartNodes starts the stopped nodes with the files that they have.
+	StartNodes Action = iota + 1
+	// RecoverQuorum restores the disks of the machines, or else recovers the quorum without them.
+	RecoverQuorum
+	// Repair applies the last finished update again.
+	Repair
+	// Revert finishes the earlier work before the change is applied again.
+	Revert
+	// PostponeReplacement declares a replaced machine again until the cluster is healthy.
+	PostponeReplacement
+	// Redeclare declares removed nodes again until the cluster is running, because the quorum may need their votes.
+	Redeclare
+	// StopBroker stops a broker that cannot find the quorum, so that the next update starts it with the current voters' addresses.
+	StopBroker
+	// AddController gives a quorum of one voter a second one.
+	AddController
+)
+
+// Remedy is an operator's next step.
+type Remedy struct {
+	Action Action
+	// Machines lists the machines that the action applies to, if it names any.
+	Machines []string
+	// Unreachable lists the machines to try first instead of RecoverQuorum. They may only be down, and a recovery would give
+	// up their data.
+	Unreachable []string
+}
+
+// For returns the remedy that applies an action to the machines.
+func For(a Action, machines ...string) Remedy { return Remedy{Action: a, Machines: machines} }
+
+// Wrap attaches the remedy, unless it is the zero value, to err as its hint. It returns nil if err is nil.
+func (r Remedy) Wrap(err error) error {
+	if r.Action == 0 {
+		return err
+	}
+	return hint.Wrap(err, "%s", r)
+}
+
+// String returns the text of the hint.
+func (r Remedy) String() string {
+	machines := strings.Join(r.Machines, ", ")
+	switch r.Action {
+	case StartNodes:
+		return "if nodes are stopped, start them as they are with `ops exec --root -- systemctl start --all 'weir-kafka*'`; " +
+			"they can take minutes to start, so try again once `ops status` shows a serving broker; if most controllers have lost their disks, see " + RecoveryManual
+	case RecoverQuorum:
+		text := fmt.Sprintf("restore the disks of %s; if they are permanently lost, see %s and run `%s --dry-run`", machines, RecoveryManual, RecoverCommand(r.Machines))
+		if len(r.Unreachable) == 0 {
+			return text
+		}
+		return fmt.Sprintf("first start or reconnect %s, and run `ops repair`; if that is not possible, %s", strings.Join(r.Unreachable, ", "), text)
+	case Repair:
+		return "add it to the quorum with `ops repair`"
+	case Revert:
+		return "revert this change, run `ops up`, then apply it again"
+	case PostponeReplacement:
+		return "add " + machines + " back to the stack file, run `ops up`, then replace it again"
+	case Redeclare:
+		return "declare the node on " + machines + " again, start the cluster with `ops up`, then remove it"
+	case StopBroker:
+		return "if it cannot find the controllers, stop it with `ops exec " + strings.Join(r.Machines, " ") + " --root -- systemctl stop weir-kafka`, then run `ops up`"
+	case AddController:
+		return "declare a controller on another machine as well, and run `ops up`; after a quorum recovery, revert this change until the lost nodes are rebuilt"
+	}
+	return ""
+}
+
+// RecoverCommand returns the command that recovers the quorum after these machines were lost.
+func RecoverCommand(lost []string) string {
+	command := "ops quorum recover"
+	for _, machine := range lost {
+		command += " --lost " + remote.Quote(remote.Plain(machine))
+	}
+	return command
+}

@@ -1,0 +1,324 @@
+package restartgate
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/IBM/sarama"
+
+	"weir/provision/fleet/health"
+	"weir/provision/fleet/rollout"
+	"weir/provision/kafka"
+	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/client/login"
+	"weir/provision/kafka/security/certificate"
+	"weir/provision/machine"
+	"weir/provision/remote/parallel"
+	"weir/provision/remote/timeout"
+)
+
+// Settings holds the changes that are applied to running brokers without a restart.
+type Settings struct {
+	// Dynamic holds the declared dynamic settings, by broker ID; see [kafka.Dynamic].
+	Dynamic map[int32]map[string]string
+	// Removed holds, by broker ID, the names of settings that were removed from server.properties. A dynamic
+	// value survives restarts until it is deleted.
+	Removed map[int32][]string
+	// Renewals holds the certificates that the running brokers should present; see [kafka.Renewals].
+	Renewals map[int32]kafka.Renewal
+	Logging  Logging
+	// RelaxTopics, if set, lowers topic-level values of min.insync.replicas before the first restart.
+	RelaxTopics func(context.Context)
+	// MayReconfigure, if set, is called before the dynamic settings of a running broker are changed or deleted.
+	MayReconfigure func(ctx context.Context, id int32) error
+	// Reconfigured and OnOverridesDeleted, if set, are called with the settings that were changed or deleted on a
+	// running broker.
+	Reconfigured       func(machine string, settings map[string]string)
+	OnOverridesDeleted func(machine string, settings []string)
+}
+
+// applyDynamic applies the dynamic settings and renewed certificates to the running brokers.
+func (r Roll) applyDynamic(ctx context.Context) error {
+	for _, machine := range slices.Sorted(maps.Keys(r.Brokers)) {
+		if err := r.renew(ctx, machine); err != nil {
+			return err
+		}
+		risky, err := r.restartsLogCleaner(ctx, r.Brokers[machine])
+		if err == nil && risky && r.partial {
+			r.warnDeferred(machine)
+			continue
+		}
+		if err == nil && risky {
+			err = r.checkAllResponsive(ctx)
+		}
+		if err != nil {
+			return err
+		}
+		changed, err := r.reconfigure(ctx, machine)
+		if err == nil && changed && risky {
+			err = r.checkSurvived(ctx, r.Brokers[machine])
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// warnDeferred warns that the log cleaner settings are deferred until all brokers are running.
+func (r Roll) warnDeferred(machine string) {
+	if r.Warn != nil {
+		var f health.Findings
+		f.Add("log cleaner settings", "", "will not be applied to this broker until all brokers are running")
+		r.Warn(machine, f)
+	}
+}
+
+// restartsLogCleaner reports whether a broker has a pending change to its log cleaner settings. Such a change
+// reallocates the cleaner's 128 MB buffer, which has crashed brokers with a small heap.
+func (r Roll) restartsLogCleaner(ctx context.Context, id int32) (bool, error) {
+	other := func(name string) bool { return !strings.HasPrefix(name, "log.cleaner.") }
+	toSet := maps.Clone(r.Dynamic[id])
+	maps.DeleteFunc(toSet, func(name, _ string) bool { return other(name) })
+	if len(toSet) > 0 {
+		if changed, err := r.Admin.Outdated(ctx, id, toSet, false); err != nil || len(changed) > 0 {
+			return err == nil, err
+		}
+	}
+	toDelete := slices.DeleteFunc(slices.Clone(r.Removed[id]), other)
+	if len(toDelete) == 0 {
+		return false, nil
+	}
+	overrides, err := r.Admin.DynamicOverrides(ctx, id, toDelete)
+	return len(overrides) > 0, err
+}
+
+// checkAllResponsive returns nil if every broker responds directly and the cluster is healthy. A crashed broker
+// stays registered for several seconds.
+func (r Roll) checkAllResponsive(ctx context.Context) error {
+	for _, machine := range slices.Sorted(maps.Keys(r.Brokers)) {
+		if err := r.Admin.PingBroker(ctx, r.Brokers[machine]); err != nil {
+			return err
+		}
+	}
+	return r.Healthy(ctx)
+}
+
+// cleanerRestartDelay is how long a broker takes to reallocate the log cleaner's buffer or run out of memory.
+const cleanerRestartDelay = time.Second
+
+// checkSurvived returns nil if a broker still responds shortly after a settings change.
+func (r Roll) checkSurvived(ctx context.Context, id int32) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(cleanerRestartDelay):
+		return r.Admin.PingBroker(ctx, id)
+	}
+}
+
+// reconfigure sets one broker's declared dynamic settings and deletes the withdrawn ones.
+func (r Roll) reconfigure(ctx context.Context, machine string) (changed bool, err error) {
+	id := r.Brokers[machine]
+	if r.MayReconfigure != nil && len(r.Dynamic[id])+len(r.Removed[id]) > 0 {
+		if err := r.MayReconfigure(ctx, id); err != nil {
+			return false, err
+		}
+	}
+	if len(r.Dynamic[id]) > 0 {
+		applied, err := r.Admin.Reconfigure(ctx, id, r.Dynamic[id])
+		if err != nil {
+			return false, err
+		}
+		changed = len(applied) > 0
+		if changed && r.Reconfigured != nil {
+			r.Reconfigured(machine, applied)
+		}
+	}
+	if len(r.Removed[id]) == 0 {
+		return changed, nil
+	}
+	deleted, err := r.Admin.DeleteOverrides(ctx, id, r.Removed[id])
+	if len(deleted) > 0 && err == nil && r.OnOverridesDeleted != nil {
+		r.OnOverridesDeleted(machine, deleted)
+	}
+	return changed || len(deleted) > 0, err
+}
+
+// repeatedRates returns a function that reports whether a setting is a replication rate that it has seen before. Those are
+// cluster-wide, so only the first broker changes them.
+func repeatedRates() func(name string) bool {
+	seen := map[string]bool{}
+	return func(name string) (repeated bool) {
+		repeated, seen[name] = seen[name], slices.Contains(adminapi.ReplicationRates, name)
+		return repeated
+	}
+}
+
+// StaleOverrides returns the dynamic settings that [Roll.Completion] would delete from the running brokers, by machine.
+func (r Roll) StaleOverrides(ctx context.Context) (map[string][]string, error) {
+	all, repeated := map[string][]string{}, repeatedRates()
+	for _, machine := range slices.Sorted(maps.Keys(r.Brokers)) {
+		id := r.Brokers[machine]
+		if len(r.Removed[id]) == 0 {
+			continue
+		}
+		overrides, err := r.Admin.DynamicOverrides(ctx, id, r.Removed[id])
+		if errors.Is(err, sarama.ErrBrokerNotFound) {
+			continue // the broker is down; Finish checks it at the end of the change
+		}
+		if err != nil {
+			return nil, err
+		}
+		if overrides = slices.DeleteFunc(overrides, repeated); len(overrides) > 0 {
+			all[machine] = overrides
+		}
+	}
+	return all, nil
+}
+
+// Outdated returns the dynamic settings that [Roll.Completion] would change on the running brokers, by machine. restarted
+// lists the machines whose brokers will have been restarted by then.
+func (r Roll) Outdated(ctx context.Context, restarted []string) (map[string]map[string]string, error) {
+	all, repeated := map[string]map[string]string{}, repeatedRates()
+	for _, machine := range slices.Sorted(maps.Keys(r.Brokers)) {
+		id := r.Brokers[machine]
+		if len(r.Dynamic[id]) == 0 {
+			continue
+		}
+		changed, err := r.Admin.Outdated(ctx, id, r.Dynamic[id], slices.Contains(restarted, machine))
+		if errors.Is(err, sarama.ErrBrokerNotFound) {
+			continue // the broker is down, and reads its file at startup
+		}
+		if err != nil {
+			return nil, err
+		}
+		if maps.DeleteFunc(changed, func(name, _ string) bool { return repeated(name) }); len(changed) > 0 {
+			all[machine] = changed
+		}
+	}
+	return all, nil
+}
+
+// Drift lists, by machine, the settings of running brokers that differ from server.properties and that Finish
+// would revert. Settings that are not in the file are unmanaged and ignored.
+func (r Roll) Drift(ctx context.Context, s kafka.Spec) (map[string][]machine.Difference, error) {
+	outdated, err := r.Outdated(ctx, nil)
+	if err != nil {
+		return nil, err
+	}
+	stale, err := r.StaleOverrides(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all := map[string][]machine.Difference{}
+	for _, b := range s.WithDefaults().Brokers {
+		names := slices.Sorted(maps.Keys(outdated[b.Machine]))
+		names = append(names, stale[b.Machine]...)
+		if len(names) == 0 {
+			continue
+		}
+		is, err := r.Admin.Settings(ctx, b.ID, names...)
+		if err != nil {
+			return nil, err
+		}
+		for _, name := range names {
+			all[b.Machine] = append(all[b.Machine], machine.Difference{
+				Kind: "setting", Target: name, Found: machine.Printable(cmp.Or(is[name], "no value")) + " on the running broker",
+				Expected: s.Setting(b, name) + ", as in server.properties",
+			})
+		}
+	}
+	return all, nil
+}
+
+// rereadTimeout is how long a broker has to present a reloaded certificate; a busy one takes up to three
+// seconds. Each network thread reloads independently and connections are assigned round-robin, so the check
+// makes networkThreads connections.
+const (
+	rereadTimeout  = 15 * time.Second
+	networkThreads = 16
+)
+
+// renew makes a running broker reload its certificate if it still presents an older one. Kafka reports success
+// regardless of the file's content, so renew verifies each listener afterward.
+func (r Roll) renew(ctx context.Context, machine string) error {
+	id := r.Brokers[machine]
+	want, files := r.Renewals[id], r.staleKeyStores(ctx, id)
+	if len(files) == 0 {
+		return nil
+	}
+	if err := r.Admin.ReloadFiles(ctx, id, files); err != nil {
+		return err
+	}
+	if r.Reconfigured != nil {
+		r.Reconfigured(machine, files)
+	}
+	var old []string
+	err := rollout.Wait(ctx, timeout.Scaled(ctx, rereadTimeout), func(ctx context.Context) error {
+		for range networkThreads {
+			if old = r.staleCertAddresses(ctx, want); len(old) > 0 {
+				return errors.New("the broker still presents its old certificate")
+			}
+		}
+		return nil
+	}, nil)
+	if ctx.Err() != nil || err == nil || r.Warn == nil {
+		return ctx.Err()
+	}
+	var f health.Findings // only warn, because the old certificate stays valid for months and any restart replaces it
+	f.Add(fmt.Sprintf("broker %d", id), "the new certificate; load it by restarting the broker with `ops roll`", "still presents its old certificate at %s", strings.Join(old, ", "))
+	r.Warn(machine, f)
+	return nil
+}
+
+// staleKeyStores returns the settings that make a broker reload the certificates that [Roll.renew] replaces.
+func (r Roll) staleKeyStores(ctx context.Context, id int32) map[string]string {
+	want, files := r.Renewals[id], map[string]string{}
+	for _, address := range r.staleCertAddresses(ctx, want) {
+		files[want.Settings[address]] = want.File
+	}
+	return files
+}
+
+// staleCertAddresses returns the addresses at which a broker presents an older weir-issued certificate instead
+// of the declared one.
+func (r Roll) staleCertAddresses(ctx context.Context, want kafka.Renewal) []string {
+	var addresses []string
+	for address := range want.Settings {
+		addresses = append(addresses, address)
+	}
+	slices.Sort(addresses)
+	other := parallel.Map(addresses, func(address string) bool {
+		shown := r.presentedCert(ctx, address)
+		return !bytes.Equal(shown, want.Certificate) && certificate.CanReplace(want.Certificate, shown, want.TrustedCAs)
+	})
+	var old []string
+	for i, address := range addresses {
+		if other[i] {
+			old = append(old, address)
+		}
+	}
+	return old
+}
+
+// handshakeTimeout is the timeout for one TLS connection to a busy broker.
+const handshakeTimeout = 5 * time.Second
+
+// presentedCert returns the DER-encoded certificate that a server presents, or nil if the handshake fails.
+func (r Roll) presentedCert(ctx context.Context, address string) []byte {
+	ctx, cancel := timeout.Limit(ctx, handshakeTimeout)
+	defer cancel()
+	is, err := login.PeerCertificate(ctx, login.Unsecured(r.Admin.Access().Dialer), address)
+	if err != nil {
+		return nil
+	}
+	return is.Raw
+}

@@ -1,0 +1,108 @@
+package users
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"weir/provision/kafka/access"
+	"weir/provision/kafka/client/adminapi"
+)
+
+// Login is a password, its SASL mechanism, and the time at which it was created.
+type Login struct{ Mechanism, Password, Since string }
+
+// errTwoPasswords wraps access.ErrTwoPasswords with a suggested fix. known is true if one of the two passwords
+// is in the state.
+func errTwoPasswords(name string, known bool) error {
+	if !known {
+		return fmt.Errorf("the state has no password for user %s and a new one cannot be added: %w; both remain valid; to get a new password, %s", name, access.ErrTwoPasswords, access.RevokeUnusedHint(name))
+	}
+	return fmt.Errorf("cannot set a new password for user %s: %w; once no client uses the old password, revoke it with `ops user password %[1]s --revoke-old`", name, access.ErrTwoPasswords)
+}
+
+// password returns the user's next credentials, and whether they must be written to the cluster. A new password
+// does not revoke the old one.
+func (u User) password(ctx context.Context, previous Stored, current access.User) (next *Login, mustSet bool, err error) {
+	if u.PasswordPort == nil {
+		return nil, false, nil
+	}
+	if l := previous.Login; l != nil && (u.Password == nil || *u.Password == l.Password) && (u.Password != nil || u.Rotated <= l.Since) {
+		return l, previous.Refused || !slices.Contains(current.Passwords, l.Mechanism), nil
+	}
+	next = &Login{Password: *cmp.Or(u.Password, new(access.NewPassword())), Since: cmp.Or(u.Rotated, time.Now().UTC().Format(time.RFC3339))}
+	for _, next.Mechanism = range current.Passwords { // may have been set by a run whose result was not saved
+		if u.Password != nil && u.authenticate(ctx, *next) == nil {
+			return next, false, nil
+		}
+	}
+	taken := current.Passwords
+	if previous.Login != nil { // even if the queried broker no longer lists it
+		taken = append(slices.Clone(taken), previous.Login.Mechanism)
+	}
+	if next.Mechanism, err = access.FreeMechanism(taken); err != nil {
+		err = errTwoPasswords(u.Name, previous.Login != nil)
+		if previous.Login == nil && !u.Rotates { // clients keep using their existing passwords
+			u.Warn(err.Error())
+			return nil, false, nil
+		}
+		return nil, false, err
+	}
+	return next, true, nil
+}
+
+// authenticate logs in as the user on every live broker. A broker that is down catches up on the password
+// before it serves clients again.
+func (u User) authenticate(ctx context.Context, l Login) error {
+	view, err := u.Admin.View(ctx)
+	if err != nil {
+		return err
+	}
+	for _, id := range slices.Sorted(maps.Keys(view.Brokers)) {
+		host, _, err := net.SplitHostPort(view.Brokers[id])
+		if err != nil {
+			return err
+		}
+		address := net.JoinHostPort(host, strconv.Itoa(*u.PasswordPort))
+		if err := u.Client.LogIn(ctx, address, adminapi.Login{User: u.Name, Password: l.Password, Mechanism: l.Mechanism, Authority: u.CACertificate}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// passwordProblem returns the reason that the user needs a new password: either the cluster rejects the stored
+// one, or none is stored and the user has no credential for one of the two SCRAM mechanisms.
+// For a passwordless user, any password is a problem. It returns nil if the cluster cannot be queried.
+func (u User) passwordProblem(ctx context.Context, l *Login, current access.User) *string {
+	reason := "rejected by the cluster"
+	switch {
+	case len(u.unwantedPasswords(current)) > 0:
+		reason = "set for " + strings.Join(current.Passwords, " and ")
+	case u.PasswordPort == nil:
+		return nil
+	case l == nil:
+		if _, err := access.FreeMechanism(current.Passwords); err != nil {
+			return nil
+		}
+		reason = "missing from the state"
+	case !errors.Is(u.authenticate(ctx, *l), adminapi.ErrWrongPassword):
+		return nil
+	}
+	return &reason
+}
+
+// unwantedPasswords returns the mechanisms of the passwords that must be revoked.
+func (u User) unwantedPasswords(current access.User) []string {
+	if u.Passwordless {
+		return current.Passwords
+	}
+	return nil
+}
