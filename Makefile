@@ -86,6 +86,7 @@ $(SPARK_JOB): jobs/spark/build.sh provision/release/locks/spark-4.3.0.yaml $(wil
 	@echo "building the Spark job"
 	@jobs/spark/build.sh $@ >/dev/null
 
+# After a merge conflict in infra/weir, resolve schema.json and run the second command first, because the provider imports infra/weir.
 generate: ## generate the provider's schema and the typed resources in infra/weir
 	go test -count 1 -run SchemaIsUpToDate ./infra/provider -update
 	cd .ci/tools/sdkgen && go run . ../../../infra/weir < ../../../infra/provider/schema.json
@@ -155,7 +156,7 @@ simulate: ## interrupt the procedures in the simulator (one in SAMPLE=100 interr
 	go test $(QUICK) -count 1 -timeout 0 -v ./ops/internal/simulator \
 	  $(if $(SCENARIO),-run TestReplay -scenario '$(SCENARIO)',-run '$(IN_SIMULATE)' -sample $(SAMPLE) -seeds $(SEEDS) -first-seed $(SEED))
 
-apidiff: ## check that the public packages are compatible with the latest release
+apidiff: ## check that the public packages are compatible with the latest release; needs the full Git history
 	go build -C .ci/tools/lint -o ../../../bin/apidiff ./apidiff
 	bin/apidiff -pinned '$(EXPOSED:%=weir/provision/%)' $(RELEASED) $(PUBLIC:%=weir/%)
 

@@ -3,6 +3,41 @@
 // them.
 //
 // This package is not part of weir's public API.
+//
+// # Adding a component
+//
+// A component has a descriptor in each of provision, infra and ops, and tests fail if their lists disagree. Follow these steps
+// in order, and use HDFS as the example:
+//
+//  1. Add a type, and a field of Cluster, to provision/inventory/inventory.go.
+//  2. Create provision/NAME, with a Spec, a Validate function that reports every problem, a pure States function with golden
+//     files, and a Descriptor function. List the descriptor in provision/component/catalog.
+//  3. Define the resource as a lifecycle.Resource in infra/provider/NAME.go, and list it in resources.go. Run `make generate`,
+//     which the following steps depend on.
+//  4. Add the section of the stack file to infra/internal/config/config.go, and an alias for its type to infra/stack/stack.go.
+//     Run `make generate` again, which adds the section to weir:index:Cluster.
+//  5. Implement component.Server in infra/internal/component/NAME. Name its resources with Declaration.Name, and give them
+//     Declaration.Options. List the server in infra/internal/catalog.
+//  6. Create ops/internal/components/NAME, with a Descriptor function for the check, the rolling restart and the other parts
+//     that apply, and a Status type with its Query. List the descriptor in ops/internal/components.
+//  7. Add the status field and its section to ops/internal/inspect/status/components.go. In
+//     ops/internal/inspect/verify/run_test.go, add the check's name, and add the component to the unreachable cluster.
+//  8. Regenerate the golden files and docs/reference.
+//
+// Some components need more:
+//
+//   - If restarts must be ordered, implement fleet.Guard. Write Order, CanStop, CheckRejoined, Joined, Healthy and Conditions,
+//     and embed fleet.Defaults for the rest. These methods only read; list anything that changes the cluster in Actions.
+//   - If it has its own software, add a go:generate line as in provision/hdfs/release.go, which writes the lock file.
+//   - If it has alerts, put them in its descriptor, and implement component.Watched in infra. List them in
+//     provision/monitoring/alerts.go, each with a runbook in docs/runbooks.md and a cause in promtool_test.go.
+//   - For the alerts' metrics, write a Source function in jobs/internal/exporter/NAME, and list it in sources.go. A component
+//     can instead write its metrics for the node exporter, as provision/connect does. Its Probe then has no address.
+//   - If it has commands, set Commands in its ops descriptor, and list its JSON documents in ops/json_reference_test.go.
+//   - If it has secrets with their own prefix, as in connect.NAME, implement component.SecretHolder in infra.
+//
+// A component that is one of weir's own programs needs no resource and no exporter source. Implement jobs.Owner in infra, as
+// the backups do.
 package component
 
 import (

@@ -1,8 +1,3 @@
-// Package e2e contains weir's end-to-end tests. They run the real binaries against real ZooKeeper and Kafka
-// servers, over SSH, in containers with systemd.
-//
-// The tests are grouped into suites, which suites_test.go lists with their scenarios. `make e2e` runs each suite
-// in a separate process. Files with the soak build tag add the long tests that `make soak` runs.
 package e2e
 
 import (

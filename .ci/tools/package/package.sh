@@ -2,7 +2,9 @@
 # Usage: package.sh DIR [SYSTEM...]
 #
 # Builds weir's packages in DIR: archives for Linux and macOS, .deb and .rpm packages for Linux, a CycloneDX SBOM
-# for each system, and a checksum file. The same commit and compilers give the same bytes.
+# for each system, and a checksum file. The same commit and tags, Go release, JDK and gzip give the same bytes.
+# An SBOM lists the programs and their Go modules. It omits Kafka and the other software that weir downloads later,
+# which the lock files in provision/release/locks pin.
 # SYSTEM is linux-amd64, linux-arm64, darwin-amd64 or darwin-arm64; the default is all four.
 # WEIR_FORMATS selects the formats. Run `make build` first.
 set -eu

@@ -6,6 +6,22 @@
 // the field's name, refers to other keys by their YAML names, and ends with "Defaults to X.", "Required." or
 // "Optional.". Booleans that default to false, and lists, maps and sections that have no default, omit that
 // sentence. A default that consists of one code span is a literal value, which a test checks.
+//
+// # Adding a key
+//
+// A boolean setting of the brokers is a field of kafka.Inputs in provision/kafka/spec.go, which the stack file, the resource and
+// the spec all embed. Any other broker setting needs a field of the same name in kafka.Spec, in config.go and in
+// infra/provider/kafka.go; package carry copies it between them. In provision/kafka, use the field in settings.go, check it in
+// validate.go, and parse it back in Read, which recovery and adoption use.
+//
+// A job setting needs a field of the same name in config.go, infra/provider/job.go and provision/job/spec.go.
+//
+// A test changes every key to its value in infra/stack/stacktest. It expects the change to restart the brokers, unless the
+// component's changes.go under infra/internal/component declares otherwise. State the risks of a new key there too, and its
+// class in infra/internal/review/keys_test.go. A key without a risk always needs review.
+//
+// After any change to a key or its comment, run `make generate` and regenerate docs/reference. The inputs of
+// weir:index:Cluster are generated from these types. The provider imports infra/weir, so generate a new input before you use it.
 package config
 
 import (

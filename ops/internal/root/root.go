@@ -1,4 +1,7 @@
 // Package root defines the top-level ops command and assembles its subcommands.
+//
+// Prefer to add a command under its noun. A new top-level command needs a place in tasks, in groups.go. A command that moves
+// keeps its old path in formerCommands, in former.go. testdata/released.txt lists the commands and flags that must keep working.
 package root
 
 import (

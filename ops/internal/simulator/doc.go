@@ -2,7 +2,38 @@
 // a list of actions: edits of the stack file, commands and faults. The simulator can kill a command after any of its
 // mutations, checks the invariants after every action, and finally follows the printed hints to a healthy cluster.
 //
-// Only tests use this package. CONTRIBUTING.md describes how to run it and how to extend it.
+// Only tests use this package.
+//
+// # Running it
+//
+// TestInterruptions kills each procedure after each of its changes, and continues with a resume, a revert, the loss of each
+// machine, ops repair and each other procedure. It also loses each machine at that point without a kill. TestRandom runs seeded
+// sequences of edits, commands and faults, and TestOutages applies each edit while some nodes are stopped. TestFaults runs the
+// procedures during partitions, with frozen or lagging nodes, and with lost responses. TestHazards plays a fixed list of
+// mistakes and faults that weir must refuse or wait out. `make simulate` runs a sample of these tests, TestRegressions and the
+// slowest others (SIMULATED in the Makefile), and `make test` runs the rest. To run every interruption, which takes hours:
+//
+//	make simulate SAMPLE=1 SEEDS=100000
+//
+// A failure prints the trace of the shortest scenario that shows it, and the command that replays it. actions.go and hazards.go
+// describe the words of a scenario. A scenario whose faults did not apply is checked, but is not counted as a run.
+//
+// `make soak SHARD=mutants` disables a seeded sample of the conditions that refuse or wait, one at a time. It logs for each
+// whether the searches find it, only its package's unit tests do, or it survives, and lists the conditions that are true in no
+// scenario. It fails if the searches miss the check for a full ISR or for the quorum, or find less than 45% of the sample, or
+// less than 65% together with the unit tests. The same shard disables every refusal and wait of the quorum's planner. To draw
+// another sample:
+//
+//	go test -tags soak -v -timeout 0 ./ops/internal/simulator -run TestMutants_Soak -mutant-seed 2 -mutants 40
+//
+// # Extending it
+//
+//   - Add a new script to model/script.go, and a new Kafka request to model/server.go. The simulator fails on an unknown one.
+//   - Add a hint that asks for more than ops up to remedies in operator.go. Otherwise, it counts as a dead end.
+//   - For a new safety check, add the mistake or fault that it catches to hazardous in hazards_test.go, or write a unit test if
+//     the model cannot show it.
+//   - After you fix a fault, add its scenario to regressions_test.go. A regression test fails if any of its actions no longer
+//     applies.
 //
 // # Scenarios
 //

@@ -5,6 +5,25 @@
 //
 // Without arguments, it rewrites the tables of all series. It never rewrites a lock file, because any change to one
 // restarts the brokers that run the release.
+//
+// The lock files are in provision/release/locks, and the tables in provision/kafka/configdef. Users can install any patch
+// release of a supported series without a built-in lock file.
+//
+// # Adding a series
+//
+//  1. Read the notable changes in Kafka's upgrade guide. Add the series to provision/kafka/versions.go, with a Feature for each
+//     difference that weir depends on, and update Newest.
+//  2. Run this command for its newest release, and compare the new table with the previous one. Classify its new settings in
+//     provision/kafka/configdef, whose tests list them.
+//  3. Add the series to MirrorCoordinates in provision/connect/release.go. Run `go generate ./provision/connect` and
+//     `go test -tags soak ./provision/connect/workerplugin`.
+//  4. Add the release to the TestVersions_*_Soak tests in testenv/e2e, and run them. They start it, upgrade to it, and check
+//     its feature levels and tool classes. A series inherits QuorumRecovery, so also run the suite procedures and
+//     TestSoakQuorumRecovery_* against it.
+//  5. Regenerate docs/reference.
+//
+// If an operation needs a certain version or feature level, list it in provision/kafka/operations.go. Call its Check and
+// CheckLevels methods before anything stops.
 package main
 
 import (

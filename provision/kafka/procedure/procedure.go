@@ -4,6 +4,13 @@
 // It has no I/O and stores nothing. The caller collects [Facts] from the cluster and the stack's state, and
 // [Observe] interprets them. [Row] holds the rules.
 //
+// The subpackages carry out the procedures. Package restartgate has the gates that every restart passes, and package policy
+// selects the procedures that a change needs.
+//
+// To add a procedure, add a [Kind], and an entry in table.go for each pair with the other kinds. Detect the procedure in
+// observe.go. Code that meets another procedure calls [Check] instead of writing its own refusal. Then add the procedure to
+// the list named procedures in ops/internal/simulator, and regenerate docs/reference.
+//
 // This package is not part of weir's public API.
 package procedure
 

@@ -3,6 +3,12 @@
 //
 // The guest has an ext4 root disk, an XFS disk at /data, Java 21, and the user ops with sudo; root cannot log in. Its only
 // route is the link to this host. Building the image and creating that link require root, or sudo without a password.
+//
+// It needs root or sudo without a password, for a tap device and for the image, which it builds once in ~/.cache/weir/vm. To
+// repeat one step of the shard vm, such as reboot, power_cut or missing_disk, keep the installed machine in a directory:
+//
+//	make fixtures SETUP=--vm
+//	WEIR_E2E_KEEP=/tmp/weir-vm go test -tags soak -v -timeout 30m -run TestVM_Soak/reboot ./testenv/e2e
 package vm
 
 import (
