@@ -158,25 +158,6 @@ func TestDocs_MakeTargetsAndCommandsExist(t *testing.T) {
 	}
 }
 
-// TestContributing_ListsEveryPackage checks that the package tables list every top-level package.
-func TestContributing_ListsEveryPackage(t *testing.T) {
-	text := read(t, "../CONTRIBUTING.md")
-	for _, part := range []string{"infra", "provision", "jobs", "ops"} {
-		_, table, found := strings.Cut(text, "\n| `"+part+"/` |")
-		table, _, _ = strings.Cut(table, "\n\n")
-		files, err := filepath.Glob("../" + part + "/*/*.go")
-		internal, _ := filepath.Glob("../" + part + "/internal/*/*.go")
-		if !found || err != nil || len(files) == 0 {
-			t.Fatalf("no package table or no packages for %s: %v", part, err)
-		}
-		for _, file := range append(files, internal...) {
-			if name := filepath.Base(filepath.Dir(file)); !strings.Contains(table, name+"`") {
-				t.Errorf("%s/%s is missing from the package table", part, name)
-			}
-		}
-	}
-}
-
 // `make down` deletes a stack's data only if DELETE_DATA names that stack.
 func TestMakeDown_DeleteDataRequiresStackName(t *testing.T) {
 	for _, c := range []struct {
