@@ -18,7 +18,7 @@ var (
 	stackCommands   = []string{"up", "repair", "validate", "preview", "drift", "refresh", "down", "user", "quota", "migrate", "runs", "env", "secret", "adopt", "export", "recover", "preflight", "doctor", "support-bundle", "inventory", "certificate", "state"}
 )
 
-// subject returns the word that determines what a command acts on, given its words after "ops". That is the first word,
+// subject returns the word that determines a command's target, given its words after "ops". That is the first word,
 // except under ops stack, whose subcommands differ in that respect.
 func subject(words []string) string {
 	if words[0] == "stack" && len(words) > 1 {

@@ -33,7 +33,7 @@ func (r *run) app() *app.App {
 	return a
 }
 
-// clearApps lets the garbage collector free a run that has ended. Cobra keeps the completion function of every flag
+// clearApps lets the garbage collector free a finished run. Cobra keeps the completion function of every flag
 // in a global map, and those functions refer to the command's context.
 func (r *run) clearApps() {
 	for _, a := range r.apps {

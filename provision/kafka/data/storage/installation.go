@@ -89,7 +89,7 @@ type LogFile struct {
 	Epoch  int32
 }
 
-// ActiveSegment returns the newest segment, or the zero value if there is none.
+// ActiveSegment returns the newest segment, or the zero value if the log has no segment.
 func (l LogFiles) ActiveSegment() LogFile {
 	if len(l.Segments) == 0 {
 		return LogFile{}

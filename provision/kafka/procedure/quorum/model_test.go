@@ -272,7 +272,7 @@ var slotMachines = func() map[int32]string {
 	return all
 }()
 
-// observe returns what weir would observe. Its departures are those of the brokers, as in a role change.
+// observe returns the state that weir would observe. It has the brokers' departures, as in a role change.
 func (c change) observe(w *world) State {
 	declared, earlier := c.layouts(w)
 	s := State{

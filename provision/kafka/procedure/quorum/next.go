@@ -15,9 +15,9 @@ type Goal struct {
 	Admit []int32
 	// MaxFetchAge is how far a voter among them may be behind. An older fetch may precede its restart.
 	MaxFetchAge time.Duration
-	// Optional is true if the goal does not wait for those that cannot be admitted yet.
+	// Optional is true if the goal does not wait for nodes that cannot be admitted yet.
 	Optional bool
-	// Fixed is true if those that are not voters are refused instead, as in a restart that applies no declaration.
+	// Fixed is true if nodes that are not voters are refused instead, as in a restart that applies no declaration.
 	Fixed bool
 	// Release lists the nodes that must leave the quorum now. Depart lists the departing nodes that are about to stop.
 	Release, Depart []int32
@@ -35,7 +35,7 @@ const (
 	// LaggingFormer selects the former voters that lag and that no step brings back: dedicated controllers, and the old
 	// directories of brokers. They would count toward the majority that a restart or a swap needs.
 	LaggingFormer
-	// AllFormer selects all of [State.Former]. Those that work stay until all declared controllers have caught up.
+	// AllFormer selects all of [State.Former]. Working ones stay until all declared controllers have caught up.
 	AllFormer
 )
 

@@ -16,7 +16,7 @@ type Plan struct {
 	Stop []string
 	// Rejoin lists the declared voters that lag, if Restore has to remove a former voter and cannot without them.
 	Rejoin []string
-	// Restore lists the brokers that are stopped, crash-looping or new in place of a lost one. They get their declared roles
+	// Restore lists the brokers that are stopped, crash-looping or replacements of lost ones. They get their declared roles
 	// first, because no other broker can restart without them.
 	// Await lists the brokers that are still starting. It is empty while a controller that they may be looking for can be started.
 	Restore, Await []string

@@ -1,5 +1,5 @@
 // Package quorum decides how the controller quorum of a KRaft cluster reaches its declaration. It performs no I/O: every
-// decision is a function of a [State], which holds the declared nodes, what was observed about them, and the little
+// decision is a function of a [State], which holds the declared nodes, their observations, and the little
 // [History] that cannot be observed. An interrupted change is therefore resumed or reverted by observing again.
 //
 // There are three decisions:
@@ -15,7 +15,7 @@
 //
 //   - A voter is a node ID with a directory ID. A node with a new disk is an observer, while its old directory still
 //     counts toward the majority.
-//   - A new voter set takes effect at once, and Kafka does not check that it has a majority.
+//   - A new voter set takes effect immediately, and Kafka does not check that it has a majority.
 //   - An observer finds a new leader only through the controller.quorum.bootstrap.servers that it was started with.
 //   - A node exits if it is a voter without the controller role, or if it starts with a vote for itself and is not a voter.
 //   - The old and the new controller of one machine need the same port.
@@ -46,7 +46,7 @@ type State struct {
 	History           History
 }
 
-// Node is a declared Kafka process, and the facts about it. A caller observes only those that its decision reads.
+// Node is a declared Kafka process, and the facts about it. A caller observes only the facts that its decision reads.
 type Node struct {
 	ID                 int32
 	Machine            string

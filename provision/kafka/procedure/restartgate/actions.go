@@ -137,7 +137,7 @@ func (r Roll) tryClearPostponed() fleet.Action {
 	})
 }
 
-// repair elects the last known leaders. It adds controllers back to the quorum after their disks were replaced, including those that
+// repair elects the last known leaders. It adds controllers back to the quorum after their disks were replaced, including ones that
 // were down when the change began. It also removes unresponsive controllers that are leaving, because they count
 // toward the majority that every broker restart requires.
 func (r Roll) repair(ctx context.Context) error {
