@@ -229,7 +229,7 @@ func (f *Fleet) switchOver(ctx context.Context, targets map[string]Target, plans
 		Switch: func(ctx context.Context, name string) error {
 			return f.run(ctx, targets[name], plans[name], machine.Switch, change)
 		},
-		Observe: change.Gate, Probe: f.reachability(hostsOf(targets)),
+		Observe: change.Gate, Probe: f.reachability(hostsOf(targets)), Leaving: slices.Sorted(maps.Keys(change.Leaving)),
 	}
 	stay := maps.Clone(targets)
 	maps.DeleteFunc(stay, func(name string, _ Target) bool { _, leaves := change.Leaving[name]; return leaves })

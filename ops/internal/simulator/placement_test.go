@@ -118,3 +118,16 @@ func TestStandingThrottle_DeclaredDuringARebuild(t *testing.T) {
 	s.wantConfig("", adminapi.FollowerRate, s.file.followerRate)
 	s.wantConfig("", adminapi.RebuildRate, "")
 }
+
+func TestKilledDrain_RepairAnnouncesTheCleanup(t *testing.T) {
+	s := newDiskScenario(t, "four:1")
+	s.must("drain@3 wait")
+	s.wantConfig("4", adminapi.Cordoned, adminapi.AllLogDirs)
+	const want = "the repair removes the cordons and throttles that an unfinished drain left behind; to resume the drain, run `ops drain 4"
+	for _, c := range []struct{ line, cordon string }{{"repair --dry-run", adminapi.AllLogDirs}, {"repair --no-verify --yes", ""}} {
+		if s.mustOps(c.line); !strings.Contains(s.ended.output, want) {
+			s.fatalf("ops %s printed %q, want %q", c.line, s.ended.output, want)
+		}
+		s.wantConfig("4", adminapi.Cordoned, c.cordon)
+	}
+}

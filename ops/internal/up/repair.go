@@ -85,7 +85,7 @@ func (a commands) repair(ctx context.Context, f repairFlags) error {
 	r.stack.Options.Repair = &drive.Repair{CertificatesOnly: f.certificates, OnBlocked: func(reason string) { r.blocked.Store(reason, nil) }}
 	if f.DryRun {
 		r.stack.ReadOnly, r.stack.Options.Repair.RevertTopics = true, f.revertTopics
-		return runSteps(ctx, r.review, r.refuseUnfinished, r.skipExpiringReverts, r.planChanges, r.checkMachines, r.refuseEdits, r.showPlan, r.warnOfReverts, r.offerTopicRevert, r.checkRenewed)
+		return runSteps(ctx, r.review, r.refuseUnfinished, r.skipExpiringReverts, r.planChanges, r.checkMachines, r.refuseEdits, r.showPlan, r.warnOfReverts, r.noteLeftovers, r.offerTopicRevert, r.checkRenewed)
 	}
 	r.stack.FollowUp, r.progress.FollowUp = drive.ThisUp, drive.ThisUp
 	return a.LogEngineRun(ctx, r.stack.Stack, func(logged *drive.Stack) error {
@@ -100,7 +100,7 @@ func (a commands) repair(ctx context.Context, f repairFlags) error {
 
 // restore runs the steps of ops up that plan and apply a change.
 func (r *repairRun) restore(ctx context.Context) error {
-	return runSteps(ctx, r.planChanges, r.checkMachines, r.refuseUnfinished, r.refuseEdits, r.warnOfReverts, r.confirmPlan, r.change, r.updateDescription, r.moveReplicas, r.report)
+	return runSteps(ctx, r.planChanges, r.checkMachines, r.refuseUnfinished, r.refuseEdits, r.warnOfReverts, r.noteLeftovers, r.confirmPlan, r.change, r.updateDescription, r.moveReplicas, r.report)
 }
 
 func (r *repairRun) review(ctx context.Context) error { return r.Review(ctx, r.stack) }

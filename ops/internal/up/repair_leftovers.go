@@ -2,9 +2,20 @@ package up
 
 import (
 	"context"
+	"path/filepath"
 
 	"weir/ops/internal/opsconn"
+	"weir/ops/internal/topics/reassign"
 )
+
+// noteLeftovers announces the cleanup after an earlier reassignment, which is not a step of the plan.
+func (r *repairRun) noteLeftovers(context.Context) error {
+	records := filepath.Dir(string(r.stack.Project.Runs(r.stack.Name)))
+	if left := reassign.DescribeLeftovers(records); left != "" && !r.flags.certificates {
+		r.Console.Note("unless replicas are still moving, the repair removes " + left)
+	}
+	return nil
+}
 
 // clearLeftovers also covers the brokers that were restarted without weir. It precedes the comparison of the topics' settings,
 // which would otherwise depend on the broker that responds.

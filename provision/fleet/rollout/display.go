@@ -20,7 +20,7 @@ const stopping = "stopping the service (a shutdown can take minutes)"
 // IsMilestone reports whether a status of [Display] marks the start or the end of a server's downtime. It takes text,
 // because statuses pass through the Pulumi engine.
 func IsMilestone(status string) bool {
-	return strings.HasPrefix(status, stopping) || strings.HasPrefix(status, string(After)+" [")
+	return strings.HasPrefix(status, stopping) || strings.HasPrefix(status, string(After)+" [") || strings.HasPrefix(status, string(Gone)+" [")
 }
 
 // Display returns an observer that describes events to the user. status receives the current activity, which replaces

@@ -39,6 +39,8 @@ type Rollout struct {
 	Fresh []string
 	// Running are the machines whose service the change interrupts.
 	Running []string
+	// Leaving are the running machines whose service stops for good. Their After gate is reported as [Gone].
+	Leaving []string
 
 	// Ready is the gate that must pass before the fresh machines are switched.
 	Ready func(ctx context.Context) error
@@ -101,6 +103,7 @@ const (
 	Before   Step = "wait until it may change"
 	Switch   Step = "switch"
 	After    Step = "wait until it is back"
+	Gone     Step = "wait until it has left"
 	Healthy  Step = "wait until the cluster is healthy"
 	Leaders  Step = "restore the preferred leaders"
 	// Stable, BeforeHook and AfterHook are the steps of [Pacing].
@@ -407,7 +410,11 @@ func (r *run) switchBatch(ctx context.Context, batch []string) error {
 		}
 	}
 	for i, machine := range batch {
-		if err := r.gate(ctx, machine, After, r.isBack(machine, i == len(batch)-1)); err != nil {
+		step := After
+		if slices.Contains(r.Leaving, machine) {
+			step = Gone
+		}
+		if err := r.gate(ctx, machine, step, r.isBack(machine, i == len(batch)-1)); err != nil {
 			return err
 		}
 		r.finished(machine)

@@ -246,6 +246,17 @@ func TestRun_ReportsStepsAndDurations(t *testing.T) {
 	})
 }
 
+func TestRun_DoesNotAnnounceTheReturnOfALeavingMachine(t *testing.T) {
+	var d callLog
+	r := d.rollout()
+	r.Running, r.Leaving, r.Order, r.Before, r.Healthy = []string{"a", "b"}, []string{"b"}, nil, nil, nil
+	last := map[string]Step{}
+	r.Observe = func(e Event) { last[e.Machine] = e.Step }
+	if err := Run(t.Context(), r); err != nil || last["a"] != After || last["b"] != Gone {
+		t.Errorf("got the last steps %v and %v, want %q on a and %q on b", last, err, After, Gone)
+	}
+}
+
 func TestEventReason_SeparatesJoinedErrors(t *testing.T) {
 	for want, err := range map[string]error{
 		"node 3 is behind; node 4 is behind": errors.Join(errors.New("node 3 is behind"), errors.New("node 4 is behind")),

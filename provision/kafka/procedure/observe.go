@@ -103,7 +103,7 @@ func Observe(f Facts) (o Observation) {
 	o.Unfinished = append(o.Unfinished, f.demoting()...)
 	if f.Roll != "" {
 		o.Unfinished = append(o.Unfinished, Unfinished{RollingRestart, RollingRestart.Title(),
-			[]string{"restart the remaining servers"}, "unless it is still running, resume it once the cluster is healthy with `" + f.Roll + "`"})
+			[]string{"restart the remaining servers"}, "unless it is still running, resume it with `" + f.Roll + "`"})
 	}
 	if len(f.Restoring) > 0 {
 		o.Unfinished = append(o.Unfinished, Restoring(f.Restoring...))

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"weir/provision/inventory"
 	"weir/provision/machine/unit"
 )
 
@@ -68,6 +69,15 @@ func (s Status) unavailable() []string {
 		}
 	}
 	return away
+}
+
+// brokerStopping reports whether a machine's broker is shutting down. It responds until its partitions have other leaders.
+func (s Status) brokerStopping(machine string) bool {
+	return slices.ContainsFunc(s.Machines, func(m Machine) bool {
+		return m.Name == machine && slices.ContainsFunc(m.Services, func(v Service) bool {
+			return v.Component == inventory.KafkaService && v.Active == "deactivating"
+		})
+	})
 }
 
 // UnavailableServices returns the entries of Away that are not topics.

@@ -52,7 +52,7 @@ func WriteTable(w io.Writer, s Status, style table.Style) error {
 		if len(s.RaftCertificates) > 0 {
 			blocks = append(blocks, raftBlock(s.RaftCertificates, style))
 		}
-		blocks = append(blocks, brokerBlock(*s.Kafka, style), topicBlock(s, style))
+		blocks = append(blocks, brokerBlock(s, style), topicBlock(s, style))
 	}
 	if s.Traffic != nil && len(s.Traffic.Brokers) > 0 {
 		blocks = append(blocks, trafficBlock(*s.Traffic, style))
@@ -180,8 +180,8 @@ func memberBlock(z ZooKeeper, style table.Style) *table.Table {
 	return t
 }
 
-func brokerBlock(k Kafka, style table.Style) *table.Table {
-	t := &table.Table{Style: style}
+func brokerBlock(s Status, style table.Style) *table.Table {
+	k, t := s.Kafka, &table.Table{Style: style}
 	t.Head("BROKER", "MACHINE", "ADDRESS", "STATE", "LEADERS", "FOLLOWERS", "IN SYNC", "DATA", "DISKS FULL IN")
 	for _, b := range k.Brokers {
 		cells := []string{strconv.Itoa(int(b.ID)), b.Machine, b.Address, "serving",
@@ -190,6 +190,9 @@ func brokerBlock(k Kafka, style table.Style) *table.Table {
 		case !b.Answers:
 			cells[3] = "no response: " + b.Error
 			t.BadRow(cells[:4]...)
+		case s.brokerStopping(b.Machine):
+			cells[3] = "stopping"
+			t.BadRow(cells...)
 		case !b.Registered:
 			cells[3] = "not registered"
 			t.BadRow(cells...)

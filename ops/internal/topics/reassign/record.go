@@ -8,10 +8,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 
 	"github.com/google/renameio/v2"
 
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/message/hint"
 )
 
@@ -26,6 +28,28 @@ type Record struct {
 
 // empty reports whether the record has no moves or throttles.
 func (r Record) empty() bool { return len(r.Moves)+len(r.Throttles) == 0 }
+
+// leftovers describes the record's throttles and cordons. Once a cordon is removed, nothing else shows that its drain is unfinished.
+func (r Record) leftovers() string {
+	var drained []string
+	for _, t := range r.Throttles {
+		if t.Name == adminapi.Cordoned {
+			drained = append(drained, fmt.Sprint(t.Broker))
+		}
+	}
+	if len(drained) == 0 {
+		return "the throttles that an earlier reassignment left behind"
+	}
+	return "the cordons and throttles that an unfinished drain left behind; to resume the drain, run `ops drain " + strings.Join(drained, " ") + "`"
+}
+
+// DescribeLeftovers describes what [Run.ResumeIfIdle] would remove with the record in dir, or returns "".
+func DescribeLeftovers(dir string) string {
+	if r, err := readRecord(RecordFile(dir)); err == nil && len(r.Throttles) > 0 { // ResumeIfIdle's caller reports an unreadable record
+		return r.leftovers()
+	}
+	return ""
+}
 
 // Log is the file that stores the record. Only one run can hold it at a time.
 type Log struct {

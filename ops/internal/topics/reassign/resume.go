@@ -96,7 +96,7 @@ func (r Run) ResumeIfIdle(ctx context.Context, record Record) error {
 		return err
 	}
 	if len(record.Throttles) > 0 {
-		r.OnResult("removing the throttles and cordons that an earlier reassignment left behind")
+		r.OnResult("removing " + record.leftovers())
 	}
 	return r.Resume(ctx, record, nil)
 }
