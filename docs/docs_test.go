@@ -44,9 +44,23 @@ var (
 	// rowAnchor matches the anchor of a table row.
 	rowAnchor = regexp.MustCompile(`<a id="([^"]+)"></a>`)
 	fence     = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```$")
+	// punctuation matches the characters that an anchor omits.
+	punctuation = regexp.MustCompile("[^a-z0-9 -]")
 )
 
+// anchorCache holds the anchors of each page, because hundreds of links point to the same large pages.
+type anchorCache map[string][]string
+
+func (c anchorCache) has(t *testing.T, page, anchor string) bool {
+	t.Helper()
+	if _, known := c[page]; !known {
+		c[page] = anchors(read(t, page))
+	}
+	return slices.Contains(c[page], anchor)
+}
+
 func TestDocs_LinksResolve(t *testing.T) {
+	targets := anchorCache{}
 	for page, text := range pages(t) {
 		for _, found := range link.FindAllStringSubmatch(fence.ReplaceAllString(text, ""), -1) {
 			to, anchor, _ := strings.Cut(found[1], "#")
@@ -59,7 +73,7 @@ func TestDocs_LinksResolve(t *testing.T) {
 			}
 			if _, err := os.Stat(target); err != nil {
 				t.Errorf("%s links to %s, which does not exist", page, found[1])
-			} else if anchor != "" && !slices.Contains(anchors(read(t, target)), anchor) {
+			} else if anchor != "" && !targets.has(t, target, anchor) {
 				t.Errorf("%s links to %s, and %s has no such heading or row", page, found[1], target)
 			}
 		}
@@ -93,7 +107,7 @@ func anchors(text string) []string {
 		names = append(names, row[1])
 	}
 	for _, h := range heading.FindAllStringSubmatch(fence.ReplaceAllString(text, ""), -1) {
-		plain := regexp.MustCompile("[^a-z0-9 -]").ReplaceAllString(strings.ToLower(h[1]), "")
+		plain := punctuation.ReplaceAllString(strings.ToLower(h[1]), "")
 		names = append(names, strings.ReplaceAll(plain, " ", "-"))
 	}
 	return names

@@ -5,7 +5,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 )
@@ -54,12 +53,12 @@ func TestSource_ManualReferencesResolve(t *testing.T) {
 	if len(references) == 0 {
 		t.Fatal("the source does not refer to the manual; the pattern may be out of date")
 	}
+	targets := anchorCache{}
 	for _, r := range references {
 		page, anchor := r[1], r[2]
-		text, err := os.ReadFile(page)
-		if err != nil {
+		if _, err := os.Stat(page); err != nil {
 			t.Errorf("the source refers to %s: %v", r[0], err)
-		} else if anchor != "" && !slices.Contains(anchors(string(text)), anchor) {
+		} else if anchor != "" && !targets.has(t, page, anchor) {
 			t.Errorf("the source refers to %s, but the page has no such heading", r[0])
 		}
 	}

@@ -58,7 +58,8 @@ func Brokers(t *testing.T, ids, replicas, insync []int32, records int64) *cluste
 	for _, b := range brokers {
 		b.SetHandlerByMap(map[string]sarama.MockResponse{
 			"MetadataRequest": sarama.NewMockWrapper(metadata), "DescribeConfigsRequest": sarama.NewMockWrapper(settings),
-			"OffsetRequest": sarama.NewMockOffsetResponse(t).SetOffset("t", 0, sarama.OffsetOldest, 5).SetOffset("t", 0, sarama.OffsetNewest, 5+records),
+			"DescribeLogDirsRequest": sarama.NewMockDescribeLogDirsResponse(t),
+			"OffsetRequest":          sarama.NewMockOffsetResponse(t).SetOffset("t", 0, sarama.OffsetOldest, 5).SetOffset("t", 0, sarama.OffsetNewest, 5+records),
 		})
 	}
 	a, err := cluster.NewAdmin([]string{brokers[0].Addr()}, version, nil, nil)
