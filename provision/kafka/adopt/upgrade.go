@@ -85,7 +85,7 @@ func (f Found) Runs() string { return cmp.Or(f.RunningVersion, f.Kafka.Version) 
 // Preserved describes the properties of the cluster that adoption preserves.
 func (f Found) Preserved() string {
 	if f.RunningVersion == "" {
-		return "Node ids, addresses, ports, data, the cluster id and the version remain unchanged"
+		return "node ids, addresses, ports, data, the cluster id and the version remain unchanged"
 	}
-	return "Node ids, addresses, ports, data and the cluster id remain unchanged"
+	return "node ids, addresses, ports, data and the cluster id remain unchanged"
 }
