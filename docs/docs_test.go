@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -207,5 +208,27 @@ func TestMakeUp_DoesNotPrompt(t *testing.T) {
 	cmd.Env = append(os.Environ(), "MAKEFLAGS=")
 	if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), "bin/ops up --stack prod --yes\n") {
 		t.Errorf("want ops up with --yes, got %v:\n%s", err, out)
+	}
+}
+
+// testedSection matches the calls with which the end-to-end tests read commands from the manual.
+var testedSection = regexp.MustCompile(`shellBlocks\(t, "([^"]+)", "([^"]+)", (\d+)\)`)
+
+// The suites that run these commands are not part of .ci/run, so an edit of the manual could break them unnoticed.
+func TestDocs_KeepTheCommandsThatTestsRun(t *testing.T) {
+	files, _ := filepath.Glob("../testenv/e2e/*_test.go") // the pattern is valid
+	found := 0
+	for _, file := range files {
+		for _, call := range testedSection.FindAllStringSubmatch(read(t, file), -1) {
+			found++
+			_, section, _ := strings.Cut(read(t, call[1]), "\n"+call[2]+"\n")
+			section, _, _ = strings.Cut(section, "\n##")
+			if got := strconv.Itoa(strings.Count(section, "```sh\n")); got != call[3] {
+				t.Errorf("%s has %s shell blocks under %q, but %s runs %s", call[1], got, call[2], file, call[3])
+			}
+		}
+	}
+	if found == 0 {
+		t.Error("no test matches testedSection; the pattern may be out of date")
 	}
 }
