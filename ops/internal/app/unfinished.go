@@ -2,6 +2,7 @@ package app
 
 import (
 	"context"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"weir/ops/internal/exit"
 	"weir/ops/internal/machines/rollcmd/record"
 	"weir/ops/internal/opsconn"
+	"weir/ops/internal/topics/reassign"
 	"weir/provision/inventory"
 	"weir/provision/kafka/procedure"
 	"weir/provision/kafka/procedure/recovery"
@@ -34,6 +36,7 @@ func (a *App) RecordedFacts(c inventory.Cluster) procedure.Facts {
 	}
 	saved := p.State(a.Stack)
 	logs := p.Runs(a.Stack)
+	f.Draining = reassign.ReadRecord(filepath.Dir(string(logs))).Drained()
 	f.Update = saved.Attempt(a.LastUnfinished() == "up")
 	if f.Update != nil && (a.RunInProgress(reassignCommands...) != "" || UnfinishedCommand(logs) == "down") {
 		f.Update = nil

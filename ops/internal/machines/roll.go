@@ -326,7 +326,7 @@ func (a commands) runRoll(ctx context.Context, s *opsconn.Session, plan rollcmd.
 		return hint.Wrap(errors.New("the rolling restart was interrupted"), "to resume, rerun `%s`", f.resumeCommand())
 	}
 	if err != nil {
-		return hint.Wrap(err, "fix the problem, then rerun `%s` to resume", f.resumeCommand())
+		return hint.Wrap(err, "find the cause with `ops doctor` and fix it, then rerun `%s` to resume", f.resumeCommand())
 	}
 	fmt.Fprintf(a.Console.Out, "cluster %s: %s in %s; %s\n",
 		plan.Cluster, done, table.Seconds(progress.Elapsed().Seconds()), plan.Outcome())

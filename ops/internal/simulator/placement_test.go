@@ -131,3 +131,16 @@ func TestKilledDrain_RepairAnnouncesTheCleanup(t *testing.T) {
 		s.wantConfig("4", adminapi.Cordoned, c.cordon)
 	}
 }
+
+func TestKilledDrain_OtherReassignmentAnnouncesTheCleanup(t *testing.T) {
+	for line, announced := range map[string]bool{"topic reassign --remove-throttles --yes": true, "drain 4 --yes": false} {
+		t.Run(line, func(t *testing.T) {
+			s := newDiskScenario(t, "four:1")
+			s.must("drain@3 wait")
+			if s.mustOps(line); strings.Contains(s.ended.output, "removing the cordons and throttles") != announced {
+				s.fatalf("got %q, want the cleanup announced: %t", s.ended.output, announced)
+			}
+			s.wantConfig("4", adminapi.Cordoned, "")
+		})
+	}
+}

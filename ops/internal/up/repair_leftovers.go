@@ -11,8 +11,8 @@ import (
 // noteLeftovers announces the cleanup after an earlier reassignment, which is not a step of the plan.
 func (r *repairRun) noteLeftovers(context.Context) error {
 	records := filepath.Dir(string(r.stack.Project.Runs(r.stack.Name)))
-	if left := reassign.DescribeLeftovers(records); left != "" && !r.flags.certificates {
-		r.Console.Note("unless replicas are still moving, the repair removes " + left)
+	if left := reassign.ReadRecord(records); len(left.Throttles) > 0 && !r.flags.certificates {
+		r.Console.Note("unless replicas are still moving, the repair removes " + left.Leftovers())
 	}
 	return nil
 }

@@ -24,6 +24,8 @@ type Facts struct {
 	Quorum *adminapi.Quorum
 	// Reassignments lists the partitions whose replicas are moving, whichever tool started them.
 	Reassignments []adminapi.Reassignment
+	// Draining lists the brokers that a running or interrupted drain has cordoned.
+	Draining []int32
 	// Rebuilds describes the rebuilds that are running or were interrupted.
 	Rebuilds Rebuilds
 	// Restoring lists the topics into which a restore is running or was interrupted.
@@ -64,6 +66,8 @@ type Rotation struct {
 type Observation struct {
 	// Unfinished lists the procedures in the order in which to continue them.
 	Unfinished []Unfinished
+	// ResumeDrain is the command that resumes an unfinished drain, formatted for messages, or "".
+	ResumeDrain string
 
 	// update is the first procedure of the unfinished update, and layouts are that update's.
 	update  *Unfinished
@@ -97,7 +101,9 @@ func Observe(f Facts) (o Observation) {
 	for _, id := range f.Rebuilds.Brokers {
 		o.Unfinished = append(o.Unfinished, f.rebuilding(id))
 	}
-	if len(f.Reassignments) > 0 {
+	if drain, resume := f.draining(); resume != "" {
+		o.Unfinished, o.ResumeDrain = append(o.Unfinished, drain), resume
+	} else if len(f.Reassignments) > 0 {
 		o.Unfinished = append(o.Unfinished, f.reassigning())
 	}
 	o.Unfinished = append(o.Unfinished, f.demoting()...)
@@ -129,6 +135,26 @@ func (f Facts) reassigning() Unfinished {
 	return Unfinished{Reassignment, Reassignment.Title(),
 		[]string{"copy the new replicas of " + phrase.JoinTruncated(names, maxNamed), "remove the throttles"},
 		"wait for it; if the command that started it was interrupted, run that command again"}
+}
+
+// draining describes the unfinished drain, if resume is not empty. Other requests conflict with it only while replicas move.
+func (f Facts) draining() (u Unfinished, resume string) {
+	var ids []string
+	for _, id := range f.Draining {
+		if f.Applied.Kafka != nil && has(f.Applied.Kafka.Brokers, id) { // the record can outlast a removed broker
+			ids = append(ids, fmt.Sprint(id))
+		}
+	}
+	if len(ids) == 0 {
+		return u, ""
+	}
+	resume = "`ops drain " + strings.Join(ids, " ") + "`"
+	u = Unfinished{Drain, "drain of " + either(len(ids) == 1, "broker ", "brokers ") + phrase.List(ids),
+		[]string{"move the remaining replicas", "remove the throttles and cordons"}, "unless it is still running, resume it with " + resume}
+	if len(f.Reassignments) > 0 {
+		u.Kind, u.Remaining = Reassignment, slices.Insert(u.Remaining, 0, f.reassigning().Remaining[0])
+	}
+	return u, resume
 }
 
 func (f Facts) votersChanged() bool {

@@ -102,3 +102,30 @@ func TestObservation_Node(t *testing.T) {
 		t.Errorf("node 9: got %q, want no machine", machine)
 	}
 }
+
+func TestObserve_UnfinishedDrain(t *testing.T) {
+	moving := []adminapi.Reassignment{{Topic: "orders"}}
+	for _, c := range []struct {
+		name   string
+		facts  Facts
+		kind   Kind
+		resume string
+	}{
+		{"between batches", Facts{Draining: []int32{1, 2}}, Drain, "`ops drain 1 2`"},
+		{"during a batch", Facts{Draining: []int32{2}, Reassignments: moving}, Reassignment, "`ops drain 2`"},
+		{"of a removed broker", Facts{Draining: []int32{7}, Reassignments: moving}, Reassignment, ""},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			c.facts.Applied = combined()
+			o := Observe(c.facts)
+			if len(o.Unfinished) != 1 || o.Unfinished[0].Kind != c.kind || o.ResumeDrain != c.resume || !strings.Contains(o.Unfinished[0].Next, c.resume) {
+				t.Errorf("got %+v, want one %s that %q resumes", o, c.kind, c.resume)
+			}
+			for _, request := range Requests() {
+				if err := o.Check(request); c.kind == Drain && err != nil {
+					t.Errorf("a drain without moves refuses the request %s: %v", request, err)
+				}
+			}
+		})
+	}
+}

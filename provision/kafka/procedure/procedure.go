@@ -55,7 +55,8 @@ const (
 	// controllers. Both belong to ops roll.
 	RollingRestart    Kind = "rolling-restart"
 	ControllerRestart Kind = "controller-restart"
-	// Reassignment moves replicas. Drain is the reassignment with which ops up begins a Removal.
+	// Reassignment moves replicas. Drain is the reassignment with which ops up begins a Removal. An unfinished
+	// drain has that kind while no replica moves, and conflicts with nothing.
 	Reassignment Kind = "reassignment"
 	Drain        Kind = "drain"
 	// DiskRepair deletes replicas from a full disk, and restarts their broker.

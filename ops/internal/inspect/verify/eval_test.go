@@ -302,7 +302,7 @@ func TestEvalPartitions(t *testing.T) {
 			topics[1].Internal = true
 			tt.damage(topics)
 			c := article()
-			wantFinding(t, slices.Concat(evalReplicas(c, topics, nil), evalMinISR(c, topics, settings{}), evalInternal(c, topics)), tt.machine, tt.found)
+			wantFinding(t, slices.Concat(evalReplicas(c, topics, nil, ""), evalMinISR(c, topics, settings{}), evalInternal(c, topics)), tt.machine, tt.found)
 		})
 	}
 }

@@ -26,8 +26,18 @@ func TestInternalWarnings(t *testing.T) {
 
 func TestEvalReplicas_NamesTheElectionForAStaleELR(t *testing.T) {
 	p := cluster.Partition{Topic: "one", Leader: -1, Replicas: []int32{2}, LastKnownELR: []int32{2}, StaleELR: true}
-	got := evalReplicas(article(), []status.Topic{{Name: "one", Observed: []cluster.Partition{p}}}, nil)
+	got := evalReplicas(article(), []status.Topic{{Name: "one", Observed: []cluster.Partition{p}}}, nil, "")
 	if len(got) != 1 || got[0].Machine != "node3" || !strings.Contains(got[0].Next, "`ops topic elect --unclean one --dry-run`") {
 		t.Errorf("got %+v, want only the election, on node3", got)
+	}
+}
+
+func TestEvalReplicas_SuggestsNoRebalanceDuringADrain(t *testing.T) {
+	p := cluster.Partition{Topic: "one", Leader: 0, Replicas: []int32{0, 1}, ISR: []int32{0}}
+	for resume, want := range map[string]string{"": "`ops balance`", "`ops drain 2`": "`ops drain 2`"} {
+		got := evalReplicas(article(), []status.Topic{{Name: "one", Observed: []cluster.Partition{p}}}, map[string][]int32{"one": {0}}, resume)
+		if len(got) != 1 || got[0].Next != want {
+			t.Errorf("got %+v, want one finding with the next step %s", got, want)
+		}
 	}
 }

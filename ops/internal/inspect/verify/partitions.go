@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -51,7 +52,7 @@ func checkPartitions(ctx context.Context, c *checker, r *recorder) {
 		if s, err = c.settings(ctx, from, a); err != nil {
 			s.err = err
 		}
-		return slices.Concat(evalUnresponsiveLeaders(c.cluster, *a.kafka, topics), evalReplicas(c.cluster, topics, s.moving), evalMinISR(c.cluster, topics, s), evalInternal(c.cluster, topics), evalRacks(c.cluster, *a.kafka, topics))
+		return slices.Concat(evalUnresponsiveLeaders(c.cluster, *a.kafka, topics), evalReplicas(c.cluster, topics, s.moving, c.unfinished.ResumeDrain), evalMinISR(c.cluster, topics, s), evalInternal(c.cluster, topics), evalRacks(c.cluster, *a.kafka, topics))
 	})...)
 	if s.err != nil {
 		r.fail(c.uncheckedCluster(minISRSetting, s.err))
@@ -104,7 +105,8 @@ func evalUnresponsiveLeaders(c inventory.Cluster, k status.Kafka, topics []statu
 
 // evalReplicas reports leaderless partitions and out-of-sync replicas. It groups the replicas by broker,
 // because the fix is applied to the broker. moving holds the partitions that are being reassigned, by topic.
-func evalReplicas(c inventory.Cluster, topics []status.Topic, moving map[string][]int32) []report.Finding {
+// resumeDrain is the command that resumes their drain, or "".
+func evalReplicas(c inventory.Cluster, topics []status.Topic, moving map[string][]int32, resumeDrain string) []report.Finding {
 	missing, offline := map[int32][]string{}, map[int32][]string{} // partitions by broker ID
 	var reassigning []string
 	var f []report.Finding
@@ -141,7 +143,7 @@ func evalReplicas(c inventory.Cluster, topics []status.Topic, moving map[string]
 	if len(reassigning) > 0 {
 		f = append(f, report.Finding{
 			Found: "reassignment in progress for " + summarizePartitions(reassigning) + "; the new replicas are not in sync yet", Expected: "all replicas in sync",
-			Next: "`ops balance`", // ops balance waits for a killed run's reassignment from this host and removes its throttles
+			Next: cmp.Or(resumeDrain, "`ops balance`"), // both wait for a killed run's moves and remove its throttles, but a rebalance would undo a drain
 		})
 	}
 	for _, of := range []struct {

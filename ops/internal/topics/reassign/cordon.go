@@ -75,7 +75,7 @@ func (r Run) outlastsDrain(ctx context.Context, t Throttle) bool {
 // OwnsCordon reports whether weir has cordoned a broker, for its maintenance or for a drain. dir holds the record of this host's runs. A drain
 // that runs on another host is recognized by its moves.
 func OwnsCordon(ctx context.Context, s *opsconn.Session, dir string, id int32) bool {
-	if record, _ := readRecord(RecordFile(dir)); slices.Contains(record.Throttles, demotion.Cordon(id)) || (Run{Session: s}).outlastsDrain(ctx, demotion.Cordon(id)) {
+	if slices.Contains(ReadRecord(dir).Drained(), id) || (Run{Session: s}).outlastsDrain(ctx, demotion.Cordon(id)) {
 		return true
 	}
 	moving, _ := s.Reassignments(ctx)

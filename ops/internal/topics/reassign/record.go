@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"syscall"
 
 	"github.com/google/renameio/v2"
@@ -29,26 +28,35 @@ type Record struct {
 // empty reports whether the record has no moves or throttles.
 func (r Record) empty() bool { return len(r.Moves)+len(r.Throttles) == 0 }
 
-// leftovers describes the record's throttles and cordons. Once a cordon is removed, nothing else shows that its drain is unfinished.
-func (r Record) leftovers() string {
-	var drained []string
+// Drained returns the brokers that the run has cordoned for a drain.
+func (r Record) Drained() (ids []int32) {
 	for _, t := range r.Throttles {
 		if t.Name == adminapi.Cordoned {
-			drained = append(drained, fmt.Sprint(t.Broker))
+			ids = append(ids, t.Broker)
 		}
 	}
-	if len(drained) == 0 {
-		return "the throttles that an earlier reassignment left behind"
-	}
-	return "the cordons and throttles that an unfinished drain left behind; to resume the drain, run `ops drain " + strings.Join(drained, " ") + "`"
+	return ids
 }
 
-// DescribeLeftovers describes what [Run.ResumeIfIdle] would remove with the record in dir, or returns "".
-func DescribeLeftovers(dir string) string {
-	if r, err := readRecord(RecordFile(dir)); err == nil && len(r.Throttles) > 0 { // ResumeIfIdle's caller reports an unreadable record
-		return r.leftovers()
+// Leftovers describes the throttles and cordons of an earlier run. Once a cordon is removed, nothing else shows that its drain is unfinished.
+func (r Record) Leftovers() string {
+	if len(r.Drained()) == 0 {
+		return "the throttles that an earlier reassignment left behind"
 	}
-	return ""
+	command := "ops drain"
+	for _, id := range r.Drained() {
+		command += fmt.Sprint(" ", id)
+	}
+	return "the cordons and throttles that an unfinished drain left behind; to resume the drain, run `" + command + "`"
+}
+
+// ReadRecord returns the record in dir without locking it. The result is empty for an unreadable one, which [OpenLog] reports.
+func ReadRecord(dir string) Record {
+	r, err := readRecord(RecordFile(dir))
+	if err != nil {
+		return Record{}
+	}
+	return r
 }
 
 // Log is the file that stores the record. Only one run can hold it at a time.

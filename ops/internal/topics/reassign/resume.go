@@ -46,6 +46,7 @@ func (r Run) Resume(ctx context.Context, record Record, confirm func(action stri
 		r.OnResult(fmt.Sprintf("cancelled the earlier move of %s: its target broker is down or being drained", phrase.JoinTruncated(names(futile), maxNamed)))
 	}
 	if len(active) == 0 {
+		r.announceCleanup(record)
 		return r.settle(ctx, record, func() error { return nil }, func() error { return nil })
 	}
 	r.OnResult(fmt.Sprintf("resuming an interrupted reassignment: %s in progress", phrase.Count(len(active), "partition")))
@@ -56,8 +57,18 @@ func (r Run) Resume(ctx context.Context, record Record, confirm func(action stri
 	}
 	return r.settle(ctx, record, func() error {
 		_, err := r.waitMoves(ctx, "previous run", active, record.rate())
+		if err == nil {
+			r.announceCleanup(record)
+		}
 		return err
 	}, func() error { return r.cancel(ctx, active) })
+}
+
+// announceCleanup reports the removal of an earlier run's throttles and cordons, unless this run resumes its drain.
+func (r Run) announceCleanup(record Record) {
+	if resumes := len(r.Drain) > 0 && slices.Equal(record.Drained(), r.Drain); len(record.Throttles) > 0 && !resumes {
+		r.OnResult("removing " + record.Leftovers())
+	}
 }
 
 // changeRate replaces the rates on record with the run's own, because the earlier ones may have caused the stall. A
@@ -92,13 +103,15 @@ func (r Run) changeRate(ctx context.Context, record Record, view cluster.View) (
 // ResumeIfIdle removes the throttles and cordons of an earlier run if no reassignment is in progress.
 func (r Run) ResumeIfIdle(ctx context.Context, record Record) error {
 	active, err := r.Session.Reassignments(ctx)
-	if err != nil || len(active) > 0 {
+	switch {
+	case err != nil:
 		return err
+	case len(active) == 0:
+		return r.Resume(ctx, record, nil)
+	case len(record.Throttles) > 0:
+		r.OnResult("replicas are still moving; once they have arrived, `ops repair` removes " + record.Leftovers())
 	}
-	if len(record.Throttles) > 0 {
-		r.OnResult("removing " + record.leftovers())
-	}
-	return r.Resume(ctx, record, nil)
+	return nil
 }
 
 func (r Run) drains(id int32) bool { return slices.Contains(r.Drain, id) }
