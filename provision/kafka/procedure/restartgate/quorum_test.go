@@ -6,6 +6,7 @@ import (
 
 	"weir/provision/fleet"
 	"weir/provision/kafka/kafkatest"
+	"weir/provision/kafka/procedure"
 )
 
 // A lost controller cannot leave the quorum by itself, and the others must be able to restart without it.
@@ -59,6 +60,24 @@ func TestCanStop_BlockedWhileDeclaredControllerIsNotVoter(t *testing.T) {
 		a, _ := kafkatest.Quorum(t, none, 1, 2)
 		if err := (Roll{Admin: a, Brokers: c.brokers}).CanStop(t.Context(), "m1"); (err == nil) != c.open {
 			t.Errorf("%s: got %v, want that broker 1 may stop: %t", name, err, c.open)
+		}
+	}
+}
+
+func TestCheckDepartures_DuringAMigration(t *testing.T) {
+	for _, c := range []struct {
+		name    string
+		leaving DepartingBroker
+		refused bool
+	}{
+		{"a lost broker is removed", DepartingBroker{Down: true}, true},
+		{"a running broker is replaced", DepartingBroker{Replaced: true}, true},
+		{"a lost broker is replaced", DepartingBroker{Replaced: true, Down: true}, false},
+		{"a machine was never created", DepartingBroker{NeverCreated: true}, false},
+	} {
+		err := Roll{Leaving: map[string]DepartingBroker{"m3": c.leaving}}.CheckDepartures(procedure.Migration)
+		if (err != nil) != c.refused {
+			t.Errorf("%s: got %v, want it refused: %t", c.name, err, c.refused)
 		}
 	}
 }
