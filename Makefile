@@ -27,11 +27,10 @@ IN_SUITES := _With(Pulumi|Chromium|JVM)$$
 GOTEST = $(LINT) gotestsum --format-hide-empty-pkg --jsonfile-timing-events bin/times/$@.json
 # The check target runs go vet. Omitting debug symbols halves the link time.
 QUICK := -vet=off -ldflags '-s -w'
-# Less frequent garbage collection saves the compiler a tenth of its CPU time. The unit tests inherit the setting.
-LAZY_GC := GOGC=400 GOMEMLIMIT=1GiB
 # Run two packages per CPU, because many tests spend their time waiting.
-TEST   = $(LAZY_GC) $(GOTEST) -- $(QUICK) -timeout 20m -p $$((2 * $$(getconf _NPROCESSORS_ONLN)))
-BUILD  = $(LAZY_GC) go build -ldflags '-s -w$(LDFLAGS_VERSION)'
+TEST   = $(GOTEST) -- $(QUICK) -timeout 20m -p $$((2 * $$(getconf _NPROCESSORS_ONLN)))
+# Less frequent garbage collection saves the compiler a tenth of its CPU time.
+BUILD  = GOGC=400 GOMEMLIMIT=1GiB go build -ldflags '-s -w$(LDFLAGS_VERSION)'
 # Identical build settings let programs, linters and tests share Go's build cache. With -trimpath, separate clones
 # share it too. The compiler would spend another tenth of its time on DWARF data, which the linker then discards.
 export CGO_ENABLED := 0
@@ -154,7 +153,7 @@ SIMULATED := Faults Hazards Interruptions Outages Random Regressions Random_Same
 IN_SIMULATE := ^Test($(subst $() ,|,$(SIMULATED)))$$
 
 simulate: ## interrupt the procedures in the simulator (one in SAMPLE=100 interruptions, SEEDS=300 random scenarios from SEED=1; SCENARIO replays one)
-	$(LAZY_GC) go test $(QUICK) -count 1 -timeout 0 -v ./ops/internal/simulator \
+	go test $(QUICK) -count 1 -timeout 0 -v ./ops/internal/simulator \
 	  $(if $(SCENARIO),-run TestReplay -scenario '$(SCENARIO)',-run '$(IN_SIMULATE)' -sample $(SAMPLE) -seeds $(SEEDS) -first-seed $(SEED))
 
 apidiff: ## check that the public packages are compatible with the latest release; needs the full Git history
@@ -205,7 +204,7 @@ solo-suites: $(patsubst %,suite-%,$(filter spark,$(SUITE))) ; @:
 # All suites in testenv/e2e use one binary, because linking it is slow. The other suites wait for it too, or make would
 # start them first.
 bin/e2e.test:
-	$(LAZY_GC) go test -c $(QUICK) -o $@ ./testenv/e2e
+	go test -c $(QUICK) -o $@ ./testenv/e2e
 
 start = echo "starting suite $(@:suite-%=%)";
 
