@@ -44,7 +44,7 @@ func (r *Report) DeniedRequests(ctx context.Context, s *opsconn.Session, machine
 	if probes > 0 {
 		r.add("cluster", denialsSubject, OK, "omitted "+phrase.Count(probes, "request")+" that no producer or consumer needs (docs/users.md#denied-requests)", "")
 	} else if len(r.Findings) == before {
-		r.add("cluster", denialsSubject, OK, "the journals of the last hour have none that still applies", "")
+		r.add("cluster", denialsSubject, OK, "no unresolved authorization failures in the last hour", "")
 	}
 }
 
