@@ -185,6 +185,9 @@ var regressions = map[string]string{
 	"an uninstalled controller with a needed vote returns":                "dedicated:1 replace:m6 add_voter>kill up reinstall:m6 destroy-disks:m5 wait up refused=node_on_m6_again repair",
 	"an uninstalled broker with a needed vote returns":                    "plain:1 add up drain remove put>kill up reinstall:m5 destroy-disks:m2 wait up refused=node_on_m5_again repair",
 	"a broker that knows no remaining controller is stopped":              "plain:1 controller:m4 3*remove_voter>kill up revert 2*add_voter>kill up wait stop:m4 wait up prints=systemctl_stop repair",
+	"a controller that is declared again gets a certificate":              "vault:9 security up@10 stop-all wipe:m4 colocated up@4 repair",
+	"a voter that was stopped for its replacement can start again":        "old:15 replace:m2 up@7 colocated up stop-all lose:m3 repair",
+	"no hint stops a broker on a lost machine":                            "four:6 colocated up@2:m4 repair",
 }
 
 func TestRegressions(t *testing.T) {

@@ -107,6 +107,21 @@ func TestAwait_FlappingReplicaDoesNotExtendItForever(t *testing.T) {
 	})
 }
 
+func TestAwait_ShowsHintOnlyAfterAWhile(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		err := rollout.Await(t.Context(), 4*time.Minute, func(context.Context) error { return hint.Wrap(errLagging, "stop it") }, func(err error) {
+			waited := time.Since(began)
+			if shown := strings.Contains(hint.Message(err), "stop it"); shown != (waited >= time.Minute) || !errors.Is(err, errLagging) {
+				t.Errorf("got %q after %s", err, waited)
+			}
+		})
+		if !slices.Equal(hint.All(err), []string{"stop it"}) {
+			t.Errorf("got %q, want the condition's hint", err)
+		}
+	})
+}
+
 func TestAwait_CancelsHangingCheck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		err := rollout.Await(t.Context(), time.Minute, func(ctx context.Context) error { <-ctx.Done(); return errLagging }, nil)

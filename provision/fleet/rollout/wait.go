@@ -51,7 +51,7 @@ func Wait(ctx context.Context, timeout time.Duration, condition func(context.Con
 	return poll(ctx, bounded, condition, waiting)
 }
 
-// progressError is a condition's error while the operations that it waits for are measured.
+// progressError is a condition's error as it is shown during a wait.
 type progressError struct {
 	summary string
 	err     error
@@ -63,7 +63,8 @@ func (e *progressError) Unwrap() error { return e.err }
 
 // Await is like [Wait], but times out only after stall has passed without progress. The condition registers its
 // probes with [progress.Track]. Without probes, or if they fail, stall is a fixed timeout. The error that
-// waiting receives describes the progress, if there is any to show. A timeout has a hint.
+// waiting receives describes the progress, if there is any to show. It omits the condition's hints for the first quarter of
+// a stall, because most waits end without any action. A timeout has a hint.
 func Await(ctx context.Context, stall time.Duration, condition func(context.Context) error, waiting func(error)) error {
 	bounded, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -74,6 +75,9 @@ func Await(ctx context.Context, stall time.Duration, condition func(context.Cont
 		monitor.Sample(bounded)
 		idle := monitor.Idle(time.Now())
 		deadline.Reset(stall - idle)
+		if cause, hints := hint.Split(err.Error()); len(hints) > 0 && idle < stall/4 {
+			err = &progressError{cause, err}
+		}
 		if summary := monitor.Summary(); summary != "" && monitor.Stalled() {
 			err = &progressError{fmt.Sprintf("%s; no progress for %s; %v", summary, idle.Round(time.Second), err), err}
 		} else if summary != "" {

@@ -79,7 +79,7 @@ func (s State) Plan() Plan {
 func (s State) Await() Step {
 	starting := s.work().Await
 	if n, found := find(s.Nodes, func(n Node) bool {
-		return n.Broker && slices.Contains(starting, n.Machine) && !s.fetches(n.ID) && !s.follows(n.ID)
+		return n.Broker && !n.Failed && slices.Contains(starting, n.Machine) && !s.fetches(n.ID) && !s.follows(n.ID)
 	}); found {
 		return stranded(n, "the broker on %s is not registered", n.Machine)
 	} else if len(starting) > 0 {

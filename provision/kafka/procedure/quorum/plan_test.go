@@ -81,7 +81,11 @@ func TestWait_SuggestsStopOnlyIfBrokerDoesNotFetch(t *testing.T) {
 		if got := s.Await(); got.Kind != Wait || got.Remedy.Action != want {
 			t.Errorf("observers %q: got %+v", observers, got)
 		}
-		s.Nodes[2].Controller, s.Nodes[2].Directory = true, oldDirectory
+		s.Nodes[2].Failed = true
+		if got := s.Await(); got.Kind != Wait || got.Remedy.Action != 0 {
+			t.Errorf("observers %q: got %+v for an unreachable machine", observers, got)
+		}
+		s.Nodes[2].Controller, s.Nodes[2].Directory, s.Nodes[2].Failed = true, oldDirectory, false
 		if got := s.Next(Goal{Admit: []int32{3}}); got.Kind != Wait || got.Remedy.Action != want {
 			t.Errorf("observers %q: got %+v for a declared controller", observers, got)
 		}

@@ -55,7 +55,7 @@ func (c Cluster) inspect(ctx context.Context) ([]*NodeState, error) {
 	}
 	return states, parallel.Each(states, func(n *NodeState) (err error) {
 		n.dir, err = c.observe(ctx, n.Node)
-		if err == nil && !n.dir.Enabled && c.hasSuccessor(n.Node) { // its data is kept, but the node never starts again
+		if err == nil && c.isReplaced(ctx, n) { // its data is kept, but the node never starts again
 			n.dir, n.replaced = storage.Observation{Machine: n.Machine, ID: n.ID}, true
 		}
 		if n.dir.Unreachable && ctx.Err() == nil {

@@ -38,6 +38,18 @@ func (c Cluster) hasSuccessor(n Node) bool {
 	return slices.ContainsFunc(c.successors, func(next Node) bool { return next.ID == n.ID })
 }
 
+// isReplaced reports whether an unfinished change has taken the node out of service for its successor. A node that is only
+// disabled can start again, as long as no successor may have run with its ID.
+func (c Cluster) isReplaced(ctx context.Context, n *NodeState) bool {
+	return !n.dir.Enabled && slices.ContainsFunc(c.successors, func(next Node) bool {
+		if next.ID != n.ID {
+			return false
+		}
+		dir, err := c.observe(ctx, next)
+		return !n.Installed() || err != nil || dir.Installed || dir.Formatted
+	})
+}
+
 // useSuccessors exchanges each replaced node for its successor, if that is fully installed and so may register with the node's ID.
 // A node that was unreachable when its successor started is still installed, and stays unless it is lost or the successor
 // has metadata.

@@ -9,9 +9,9 @@ import (
 	"weir/provision/remote"
 )
 
-// Stopped returns the nodes that are stopped although they start at boot. Starting them is as safe as a reboot, because the
-// result is empty if a recovery is unfinished, or if a node whose data is missing or unreachable may return with newer records.
-// The nodes on the departing machines do not return.
+// Stopped returns the stopped nodes that start at boot, or that were disabled for a successor that never started. Starting them
+// is as safe as a reboot, because the result is empty if a recovery is unfinished, or if a node whose data is missing or
+// unreachable may return with newer records. The nodes on the departing machines do not return.
 func (c Cluster) Stopped(ctx context.Context, departing []string) []Node {
 	nodes, err := Cluster{nodes: slices.Concat(c.nodes, c.successors), home: c.home}.inspect(ctx)
 	if err != nil || slices.ContainsFunc(nodes, func(n *NodeState) bool {
@@ -22,7 +22,7 @@ func (c Cluster) Stopped(ctx context.Context, departing []string) []Node {
 	}
 	var stopped []Node
 	for _, n := range nodes {
-		if n.dir.Enabled && n.HasMetadata() && n.dir.State == "inactive" {
+		if n.HasMetadata() && n.dir.State == "inactive" && (n.dir.Enabled || c.hasSuccessor(n.Node) && !c.isReplaced(ctx, n)) {
 			stopped = append(stopped, n.Node)
 		}
 	}

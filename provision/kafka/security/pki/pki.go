@@ -6,6 +6,7 @@ package pki
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"weir/provision/fleet"
@@ -52,9 +53,9 @@ type Cluster struct {
 	External *ExternalCA
 	Certificates
 
-	// wasSecured gives the dedicated controllers certificates although they end up without TLS. One that is added or
+	// mayBeSecured gives the dedicated controllers certificates although they end up without TLS. One that is added or
 	// rebuilt while authentication is being disabled needs a certificate until then.
-	wasSecured bool
+	mayBeSecured bool
 }
 
 // node is a broker or a dedicated controller.
@@ -68,7 +69,7 @@ func (c Cluster) certified() (all []node) {
 	for _, b := range c.Spec.Brokers {
 		all = append(all, node{b.Machine, b.Address, b.ID})
 	}
-	if c.Spec.Security == nil && !c.wasSecured {
+	if c.Spec.Security == nil && !c.mayBeSecured {
 		return all
 	}
 	for _, n := range c.Spec.Controllers {
@@ -99,6 +100,16 @@ type Change struct {
 
 func (c *Change) store() Store { return Store{Root: c.Root, Cluster: c.Now.Spec.Cluster} }
 
+// mayBeSecured reports whether the controllers may still use mTLS. Was describes only the last update, which may have followed
+// an unfinished one that disables authentication, so every new controller of a cluster with TLS counts too.
+func (c *Change) mayBeSecured() bool {
+	was := c.Was.Spec
+	adds := slices.ContainsFunc(c.Now.Spec.Controllers, func(n kafka.Controller) bool {
+		return !slices.ContainsFunc(was.Controllers, func(old kafka.Controller) bool { return old.Machine == n.Machine })
+	})
+	return was.Security != nil || len(c.Was.Nodes) > len(was.Brokers) || was.TLS != nil && adds
+}
+
 // Certify returns the certificates after the change. It replaces missing and expiring certificates, and keeps the
 // rest. It changes no machine, but may save a generated CA in the project.
 func Certify(ctx context.Context, c Change) (Certificates, error) {
@@ -114,7 +125,7 @@ func Certify(ctx context.Context, c Change) (Certificates, error) {
 	if err != nil {
 		return Certificates{}, err
 	}
-	c.Now.wasSecured = c.Was.Spec.Security != nil || len(c.Was.Nodes) > len(c.Was.Spec.Brokers)
+	c.Now.mayBeSecured = c.mayBeSecured()
 	c.Now.Nodes = map[string]certificate.Pair{}
 	for _, s := range c.Now.certified() {
 		if c.Now.Nodes[s.Machine], err = c.certificateOf(s, issuer); err != nil {

@@ -165,17 +165,15 @@ func (c Change) observe(ctx context.Context, s quorum.State, absent []string) (c
 				return v, s, err
 			}
 			n.Bootstrap = strings.Split(strings.ReplaceAll(settings[kafka.BootstrapControllersKey], " ", ""), ",")
+		case n.Broker && slices.Contains(absent, n.Machine):
+			n.Stopped = true
 		case n.Broker:
-			n.Stopped = slices.Contains(absent, n.Machine) || c.brokerStopped(ctx, n.Machine)
+			is, err := unit.Inspect(ctx, c.Roll.Disks[n.Machine].Machine, kafka.Unit)
+			n.Stopped, n.Failed = err == nil && (!is.Runs() || is.Restarts > 0), err != nil
 		case !v.Votes(n.ID) && slices.ContainsFunc(c.Previous, func(was kafka.Spec) bool { return hasController(was, n.ID) }):
 			is, err := unit.Inspect(ctx, c.Roll.Disks[n.Machine].Machine, kafka.ControllerUnit)
 			n.Runs = err == nil && is.Runs()
 		}
 	}
 	return v, c.described(s, v), nil
-}
-
-func (c Change) brokerStopped(ctx context.Context, machine string) bool {
-	is, err := unit.Inspect(ctx, c.Roll.Disks[machine].Machine, kafka.Unit)
-	return err == nil && (!is.Runs() || is.Restarts > 0)
 }
