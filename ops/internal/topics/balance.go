@@ -96,6 +96,7 @@ func (a commands) balance(ctx context.Context, logs runlog.Dir, name string, run
 		log.AddSecrets(run.Session.Cluster.Secrets()...)
 		defer a.Console.NewProgress().StartHeartbeat("moving replicas")()
 		run.Step = app.LogSteps(log)
+		log.BeginMoves()
 		return run.DoDisks(ctx, moves)
 	})
 }

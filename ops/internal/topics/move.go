@@ -42,6 +42,7 @@ func (a commands) movePhases(ctx context.Context, run reassign.Run, d reassign.D
 	defer a.Journal(ctx, "move "+phrase.Count(len(d.Moves), "partition"))() // ops up also moves replicas, outside the provider
 	return a.WithReceipt(ctx, run.Session.Cluster.Kafka, admin, run.Drain, log, run.OnResult, func(w *probe.Probe) error {
 		run.Canary, run.Step = w, app.LogSteps(log)
+		log.BeginMoves()
 		passes := func() error {
 			phases := d.Phases()
 			if len(phases) > 1 {

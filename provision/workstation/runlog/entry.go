@@ -97,7 +97,7 @@ type Gate struct {
 	// Batch lists the machines that were restarted together, including Machine. It is omitted if there was only one.
 	Batch []string      `json:"batch,omitempty"`
 	Gate  rollout.Step  `json:"gate"`
-	Phase rollout.Phase `json:"phase"` // Phase is waiting, finished or failed, or started for a switch.
+	Phase rollout.Phase `json:"phase"` // Phase is waiting, finished or failed, or started for a switch or a reassignment.
 	// Reason describes what the gate is waiting for, or why it failed.
 	Reason  string  `json:"reason,omitempty"`
 	Seconds float64 `json:"seconds"`
@@ -146,6 +146,12 @@ func Gates(write func(Entry)) func(rollout.Event) {
 		write(Entry{Gate: &g})
 	}
 }
+
+// MoveReplicas is the gate that records the start of a reassignment, whose batches are logged only once they are complete.
+const MoveReplicas rollout.Step = "move the replicas"
+
+// BeginMoves records the start of a reassignment.
+func (l *Log) BeginMoves() { l.Write(Entry{Gate: &Gate{Gate: MoveReplicas, Phase: rollout.Started}}) }
 
 // Roll records the state of a component at the start of a rolling restart, so that a later run can resume the
 // restart if it is interrupted.

@@ -47,6 +47,7 @@ func runOf(id string, entries []Entry, running bool) Run {
 	r := Run{ID: id}
 	open := map[string]bool{} // resources with an operation in progress
 	machines, begun := map[string]bool{}, map[string]bool{}
+	moves := false
 	for _, e := range entries {
 		switch {
 		case e.Begin != nil:
@@ -61,6 +62,8 @@ func runOf(id string, entries []Entry, running bool) Run {
 			}
 		case e.Gate != nil && e.Gate.Gate == rollout.Switch:
 			begun[e.Gate.Machine] = true
+		case e.Gate != nil && e.Gate.Gate == MoveReplicas:
+			moves = true
 		case e.Roll != nil:
 			r.Rolls = append(r.Rolls, *e.Roll)
 		case e.Receipt != nil:
@@ -81,7 +84,8 @@ func runOf(id string, entries []Entry, running bool) Run {
 	if r.Outcome == CutOff {
 		maps.Copy(machines, begun)
 	}
-	r.Changed.Machines, r.Changed.Begun = len(machines), len(open) > 0 && r.Changed == Changed{} && len(machines) == 0
+	unfinished := len(open) > 0 || moves && r.Outcome != Done
+	r.Changed.Machines, r.Changed.Begun = len(machines), unfinished && r.Changed == Changed{} && len(machines) == 0
 	if r.Outcome == Running {
 		r.Seconds = Seconds(time.Since(r.Started))
 	}

@@ -103,6 +103,8 @@ func TestRuns_Outcome(t *testing.T) {
 	}{
 		{"in progress", anna, nil, true, Running, Changed{}, nil},
 		{"no end entry", anna, []Entry{began("Kafka kafka", machine.Change), step("m1")}, false, CutOff, Changed{Steps: 1, Machines: 1}, nil},
+		{"killed during the first batch of moves", anna, []Entry{{Gate: &Gate{Gate: MoveReplicas}}}, false, CutOff, Changed{Begun: true}, nil},
+		{"all moves were obsolete", anna, []Entry{{Gate: &Gate{Gate: MoveReplicas}}, {End: &End{Outcome: Done}}}, false, Done, Changed{}, nil},
 		{"interrupted between two resources", anna, []Entry{ended("Host a", machine.Create, "")}, false, CutOff, Changed{Created: 1}, nil},
 		{"succeeded", anna, []Entry{ended("Host a", machine.Create, ""), ended("Job x", machine.Remove, ""), step("m1"), step("m2"), step("m2"), {End: &End{Outcome: Done}}},
 			false, Done, Changed{Created: 1, Removed: 1, Steps: 3, Machines: 2}, nil},

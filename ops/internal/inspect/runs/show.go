@@ -84,7 +84,10 @@ func (s printer) gate(e runlog.Entry) {
 	}
 	switch g.Phase {
 	case rollout.Started:
-		s.line(e.At, g.Machine, text+": started to change or restart services")
+		if g.Gate == rollout.Switch {
+			text += ": started to change or restart services"
+		}
+		s.line(e.At, cmp.Or(g.Machine, cluster), text)
 		return
 	case rollout.Waiting:
 		text += ": " + table.Clean(g.Reason)

@@ -415,6 +415,12 @@ func TestEvalTopics(t *testing.T) {
 		{"too few replicas", func(ts []status.Topic, _ *settings) {
 			ts[0].Observed[1].Replicas, ts[0].Observed[1].ISR = []int32{1, 2}, []int32{1, 2}
 		}, "node1, node2, node3", "partition user-behavior-topic-1 has 2 replicas"},
+		{"too many replicas", func(ts []status.Topic, _ *settings) {
+			ts[0].Observed[1].Replicas = append(ts[0].Observed[1].Replicas, 3)
+		}, "node1, node2, node3", "partition user-behavior-topic-1 has 4 replicas"},
+		{"old and new replicas during a reassignment", func(ts []status.Topic, s *settings) {
+			ts[0].Observed[1].Replicas, s.moving["user-behavior-topic"] = append(ts[0].Observed[1].Replicas, 3), []int32{1}
+		}, "", ""},
 		{"undeclared config", func(_ []status.Topic, s *settings) {
 			s.topics["user-behavior-topic"].overrides["retention.ms"] = "1000"
 		}, "node1, node2, node3", "retention.ms=1000"},

@@ -94,7 +94,7 @@ func evalTopics(c inventory.Cluster, topics []status.Topic, s settings) []report
 	var f []report.Finding
 	for _, t := range topics {
 		if want, ok := declared[t.Name]; ok {
-			f = append(f, evalDeclared(c, t, want, everywhere)...)
+			f = append(f, evalDeclared(c, t, want, s.moving[t.Name], everywhere)...)
 			if t.Exists {
 				f = append(f, evalConfig(c, want, s.topics[t.Name])...)
 				f = append(f, evalLeaders(c, t, s.unevenRacks, s.demoted...)...)
@@ -127,7 +127,8 @@ func recreateHint(c inventory.Cluster, topic string) string {
 	return report.Repair
 }
 
-func evalDeclared(c inventory.Cluster, t status.Topic, want inventory.Topic, machines string) (f []report.Finding) {
+// evalDeclared compares a topic's size with the declared one. The partitions in moving have both their old and their new replicas.
+func evalDeclared(c inventory.Cluster, t status.Topic, want inventory.Topic, moving []int32, machines string) (f []report.Finding) {
 	switch {
 	case !t.Exists:
 		return []report.Finding{{
@@ -146,7 +147,7 @@ func evalDeclared(c inventory.Cluster, t status.Topic, want inventory.Topic, mac
 		}}
 	}
 	for _, p := range t.Observed {
-		if len(p.Replicas) != int(want.ReplicationFactor) {
+		if extra := len(p.Replicas) - int(want.ReplicationFactor); extra < 0 || extra > 0 && !slices.Contains(moving, p.ID) {
 			f = append(f, report.Finding{
 				Topic: t.Name, Machine: machines, Found: fmt.Sprintf("partition %s-%d has %d replicas", t.Name, p.ID, len(p.Replicas)),
 				Expected: fmt.Sprintf("replication factor %d", want.ReplicationFactor), Next: "`ops preview`",
