@@ -188,6 +188,7 @@ var regressions = map[string]string{
 	"a controller that is declared again gets a certificate":              "vault:9 security up@10 stop-all wipe:m4 colocated up@4 repair",
 	"a voter that was stopped for its replacement can start again":        "old:15 replace:m2 up@7 colocated up stop-all lose:m3 repair",
 	"no hint stops a broker on a lost machine":                            "four:6 colocated up@2:m4 repair",
+	"a role change does not load the file of a reverted security switch":  "encrypted:10 security up@9 add dedicated security up refused=security_is_changing repair",
 }
 
 func TestRegressions(t *testing.T) {

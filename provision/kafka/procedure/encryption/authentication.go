@@ -57,7 +57,7 @@ func securityLevel(s *kafka.Security) int {
 // securitySteps returns the remaining rolling restarts to reach the declared security stage, or nil if the
 // running brokers have reached it.
 func (e Encryption) securitySteps(ctx context.Context, now map[string]kafka.Login, unreachable error) ([]fleet.Step, error) {
-	e.others = e.otherLevels(ctx, now)
+	e.others = e.otherLevels(ctx)
 	steps, err := e.planStages(now)
 	if len(steps) == 0 || err != nil {
 		return nil, err

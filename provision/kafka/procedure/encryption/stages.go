@@ -37,18 +37,16 @@ func levelsOf(brokers map[string]kafka.Login) (all levels) {
 	return all
 }
 
-// otherLevels returns the levels of the dedicated controllers, and of the brokers that are not among the running ones. A
-// node that does not respond counts with the level in its file, which it has once it is started.
-func (e Encryption) otherLevels(ctx context.Context, running map[string]kafka.Login) (all levels) {
+// otherLevels returns the levels of the dedicated controllers, and those in the brokers' files. A node has the level in its
+// file once it is started, and a killed run can leave a running broker with a file that it has not loaded.
+func (e Encryption) otherLevels(ctx context.Context) (all levels) {
 	if e.SelectListener == nil && len(e.Previous) > 0 { // all nodes have always had the declared level
 		return nil
 	}
 	type file struct{ machine, path string }
 	var files []file
 	for _, b := range e.Spec.Brokers {
-		if _, runs := running[b.Machine]; !runs {
-			files = append(files, file{b.Machine, e.Spec.ConfigFile()})
-		}
+		files = append(files, file{b.Machine, e.Spec.ConfigFile()})
 	}
 	names := parallel.Map(e.Spec.Controllers, func(c kafka.Controller) string { return e.runningListeners(ctx, c) })
 	for i, c := range e.Spec.Controllers {
