@@ -189,6 +189,8 @@ var regressions = map[string]string{
 	"a voter that was stopped for its replacement can start again":        "old:15 replace:m2 up@7 colocated up stop-all lose:m3 repair",
 	"no hint stops a broker on a lost machine":                            "four:6 colocated up@2:m4 repair",
 	"a role change does not load the file of a reverted security switch":  "encrypted:10 security up@9 add dedicated security up refused=security_is_changing repair",
+	"a role change does not load the file of a reverted removal of TLS":   "encrypted:1 tls up@13 revert dedicated up refused=in_the_same_run repair",
+	"a role change does not load the file of a reverted switch to TLS":    "plain:1 tls up@23 revert dedicated up refused=in_the_same_run repair",
 }
 
 func TestRegressions(t *testing.T) {

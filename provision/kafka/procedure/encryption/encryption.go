@@ -102,20 +102,21 @@ func (e Encryption) Steps(ctx context.Context) ([]fleet.Step, error) {
 	return steps, e.Roll.CheckReach(ctx, s.InterBrokerAddresses(), "the inter-broker TLS listener")
 }
 
-// installedTLS returns the TLS configuration in the file of each broker that is not among the running ones, if TLS is being
-// enabled or disabled. Such a broker may be starting with that file, or be started with it after this run is killed.
+// installedTLS returns the TLS configurations in the brokers' files, if TLS is being enabled or disabled. A broker may be
+// starting with its file, or be started with it after this run is killed. The file of a running broker counts only if it needs
+// an intermediate step, as after a reverted run that was killed before the restart.
 func (e Encryption) installedTLS(ctx context.Context, running map[string]kafka.Login) map[string]*kafka.TLS {
 	if !e.switchesTLS() {
 		return nil
 	}
-	others := slices.DeleteFunc(slices.Clone(e.Spec.Brokers), func(b kafka.Broker) bool {
-		_, runs := running[b.Machine]
-		return runs || !e.mayHaveBroker(b)
-	})
+	brokers := slices.DeleteFunc(slices.Clone(e.Spec.Brokers), func(b kafka.Broker) bool { return !e.mayHaveBroker(b) })
 	all := map[string]*kafka.TLS{}
-	for i, settings := range parallel.Map(others, func(b kafka.Broker) map[string]string { return e.installed(ctx, b.Machine, e.Spec.ConfigFile()) }) {
-		if len(settings) > 0 {
-			all[others[i].Machine] = kafka.ReadTLS(settings)
+	for i, settings := range parallel.Map(brokers, func(b kafka.Broker) map[string]string { return e.installed(ctx, b.Machine, e.Spec.ConfigFile()) }) {
+		_, runs := running[brokers[i].Machine]
+		t := kafka.ReadTLS(settings)
+		needsStep := e.Spec.TLS != nil && t == nil || e.Spec.TLS == nil && t != nil && !t.PlainInterBroker
+		if len(settings) > 0 && (!runs || needsStep) {
+			all[brokers[i].Machine] = t
 		}
 	}
 	return all

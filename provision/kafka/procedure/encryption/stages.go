@@ -37,8 +37,8 @@ func levelsOf(brokers map[string]kafka.Login) (all levels) {
 	return all
 }
 
-// otherLevels returns the levels of the dedicated controllers, and those in the brokers' files. A node has the level in its
-// file once it is started, and a killed run can leave a running broker with a file that it has not loaded.
+// otherLevels returns the levels of the running dedicated controllers, and those in all nodes' files. A node has the level in its
+// file once it is started, and a killed run can leave a running node with a file that it has not loaded.
 func (e Encryption) otherLevels(ctx context.Context) (all levels) {
 	if e.SelectListener == nil && len(e.Previous) > 0 { // all nodes have always had the declared level
 		return nil
@@ -48,12 +48,10 @@ func (e Encryption) otherLevels(ctx context.Context) (all levels) {
 	for _, b := range e.Spec.Brokers {
 		files = append(files, file{b.Machine, e.Spec.ConfigFile()})
 	}
-	names := parallel.Map(e.Spec.Controllers, func(c kafka.Controller) string { return e.runningListeners(ctx, c) })
-	for i, c := range e.Spec.Controllers {
-		if names[i] == "" {
-			files = append(files, file{c.Machine, e.Spec.ControllerFile()})
-		}
+	for _, c := range e.Spec.Controllers {
+		files = append(files, file{c.Machine, e.Spec.ControllerFile()})
 	}
+	names := parallel.Map(e.Spec.Controllers, func(c kafka.Controller) string { return e.runningListeners(ctx, c) })
 	names = append(names, parallel.Map(files, func(f file) string { return e.installed(ctx, f.machine, f.path)[listener.ControllerNamesKey] })...)
 	for _, one := range names {
 		if level := slices.Index(controllerListeners(), one); level >= 0 {
