@@ -21,14 +21,15 @@ func (r *run) checkPreview() error {
 		return nil // the plan says that it is incomplete
 	}
 	planned, ran, steps := map[string][]string{}, map[string][]string{}, 0
-	started := map[string]bool{}
+	started, optional := map[string]bool{}, map[string]bool{}
 	for _, e := range r.logged {
 		if e.Step != nil && e.Step.Machine != "" && predictable(e.Step.Step) {
 			key := e.Resource + " on " + e.Step.Machine
-			// A preview cannot read the dynamic configs of a broker that is down.
+			// A preview can read the dynamic configs of a broker that has yet to start only if its predecessor is running.
 			if s := e.Step.Step; s.Kind == "service" && s.Action == machine.Start && s.Target == kafka.Unit {
 				started[key] = true
 			} else if started[key] && s.Kind == "setting" && s.Action == machine.Remove {
+				optional[key+describe(s)] = true
 				continue
 			}
 			ran[key] = append(ran[key], describe(e.Step.Step))
@@ -38,7 +39,7 @@ func (r *run) checkPreview() error {
 		prefix := one.Type + " " + one.Name + " on "
 		for _, m := range one.Machines {
 			for _, s := range m.Steps {
-				if m.Machine != "" && predictable(s) {
+				if m.Machine != "" && predictable(s) && !optional[prefix+m.Machine+describe(s)] {
 					planned[prefix+m.Machine] = append(planned[prefix+m.Machine], describe(s))
 				}
 			}

@@ -191,6 +191,7 @@ var regressions = map[string]string{
 	"a role change does not load the file of a reverted security switch":  "encrypted:10 security up@9 add dedicated security up refused=security_is_changing repair",
 	"a role change does not load the file of a reverted removal of TLS":   "encrypted:1 tls up@13 revert dedicated up refused=in_the_same_run repair",
 	"a role change does not load the file of a reverted switch to TLS":    "plain:1 tls up@23 revert dedicated up refused=in_the_same_run repair",
+	"a replacement deletes the override that a killed renewal has left":   "encrypted:8 renew@4 replace:m1 repair",
 }
 
 func TestRegressions(t *testing.T) {
