@@ -21,6 +21,9 @@ func (n Observation) CheckNoRecovery() error {
 	return procedure.Check(procedure.Recovery, procedure.Update, "MACHINES", n.Machine, "COMMAND", remedy.RecoverCommand(strings.Fields(n.Recovering)))
 }
 
+// ErrControllersLost is the error that [CheckControllersLost] wraps.
+var ErrControllersLost = errors.New("no controller has the cluster metadata, but some brokers have a copy; nothing was formatted")
+
 // CheckControllersLost returns an error if no controller has the metadata log but a broker has a copy.
 func CheckControllersLost(controllers, brokers []Observation) error {
 	hasLog := func(d Observation) bool { return d.Records }
@@ -33,5 +36,5 @@ func CheckControllersLost(controllers, brokers []Observation) error {
 			lost = append(lost, d.Machine)
 		}
 	}
-	return remedy.For(remedy.RecoverQuorum, unique(lost)...).Wrap(errors.New("no controller has the cluster metadata, but some brokers have a copy; nothing was formatted"))
+	return remedy.For(remedy.RecoverQuorum, unique(lost)...).Wrap(ErrControllersLost)
 }

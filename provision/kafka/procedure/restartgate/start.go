@@ -1,6 +1,7 @@
 package restartgate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"weir/provision/fleet/rollout"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/data/storage"
 	"weir/provision/kafka/procedure/internal/loss"
 	"weir/provision/kafka/procedure/remedy"
 	"weir/provision/machine/unit"
@@ -43,8 +45,8 @@ func (r Roll) mayForm(ctx context.Context, starts []rollout.Start) (later []stri
 		return nil, &rollout.QueryError{Err: err}
 	}
 	f, err := r.Nodes().Form(nodes)
-	if err == nil && !f.HasMetadata {
-		err = r.mayBegin(ctx)
+	if err == nil && !f.HasMetadata || errors.Is(err, storage.ErrControllersLost) { // a departing controller may have the metadata
+		err = cmp.Or(r.mayBegin(ctx), err)
 	}
 	if err != nil || !f.HasMetadata {
 		return nil, err
