@@ -192,6 +192,8 @@ var regressions = map[string]string{
 	"a role change does not load the file of a reverted removal of TLS":   "encrypted:1 tls up@13 revert dedicated up refused=in_the_same_run repair",
 	"a role change does not load the file of a reverted switch to TLS":    "plain:1 tls up@23 revert dedicated up refused=in_the_same_run repair",
 	"a replacement deletes the override that a killed renewal has left":   "encrypted:8 renew@4 replace:m1 repair",
+	"departing controllers with the metadata need no quorum recovery":     "four:0 replace:m3 empty:m1 replace:m2 repair",
+	"an unclean election works while a lost broker is cordoned":           "four:5 remove up@2 stop-all empty:m4 repair",
 }
 
 func TestRegressions(t *testing.T) {
@@ -257,5 +259,24 @@ func TestProvider_LowersTopicMinISRBeforeFirstRestart(t *testing.T) {
 				s.fatalf("the topic was not changed before the first restart")
 			}
 		})
+	}
+}
+
+// The diagnosis of a quorum relies on this order: while the old node is installed, its successor has never run.
+func TestReplacement_UninstallsOldNodeBeforeFormattingSuccessor(t *testing.T) {
+	s := newDiskScenario(t, "plain:1")
+	earlier := len(s.trace)
+	s.must("replace:m2 up succeeds")
+	before, _, formats := strings.Cut(strings.Join(s.trace[earlier:], "\n"), "format the data directories")
+	if !formats || !strings.Contains(before, "m2: rm /opt/weir/kafka/current") {
+		s.fatalf("m2 was still installed when its successor was formatted")
+	}
+}
+
+func TestUncleanElection_CordonPreventsChoosingFullestReplica(t *testing.T) {
+	s := newDiskScenario(t, "four:5")
+	s.must("remove up@2 stop:m2 wait stop-all empty:m4 revert up wait")
+	if message := s.ops("topic elect --unclean --yes", interruption{}); !strings.Contains(message, "replace that broker") || s.traced("after an unclean election") {
+		s.fatalf("got %q, want a hint and no election", message)
 	}
 }

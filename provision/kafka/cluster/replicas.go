@@ -12,6 +12,7 @@ import (
 
 	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/client/rawrequest"
+	"weir/provision/message/hint"
 	"weir/provision/remote/parallel"
 )
 
@@ -146,22 +147,27 @@ func (p *Partition) SetEligible(e adminapi.Eligible) {
 // Records that this replica lacks are lost. Only offline partitions are affected. Replicas must be in the order
 // that the cluster reports.
 func (a *Admin) ElectUnclean(ctx context.Context, partitions []Partition) error {
+	v, err := a.View(ctx)
+	if err != nil {
+		return err
+	}
 	elect := map[string][]int32{}
 	var first, restore []Partition
 	for _, p := range partitions {
 		elect[p.Topic] = append(elect[p.Topic], p.ID)
-		if p.Leader != p.Replicas[0] {
-			// The controller elects the first live replica, however far behind it is
-			// (offlinePartitionLeaderElection).
+		// The controller elects the first live replica, however far behind it is (offlinePartitionLeaderElection).
+		if live := slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return v.Brokers[id] == "" }); len(live) == 0 || live[0] != p.Leader {
 			restore = append(restore, p)
 			p.Replicas = slices.Insert(slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return id == p.Leader }), 0, p.Leader)
 			first = append(first, p)
 		}
 	}
-	if err := a.reorderReplicas(ctx, first); err != nil {
+	if err := a.reorderReplicas(ctx, first); errors.Is(err, sarama.ErrInvalidReplicaAssignment) {
+		return hint.Wrap(err, "Kafka rejects an assignment with a cordoned broker; use kafka-reassign-partitions.sh to replace that broker and to list the new leader first, then try again")
+	} else if err != nil {
 		return err
 	}
-	err := a.do(ctx, "running an unclean leader election", func(client sarama.Client, _ sarama.ClusterAdmin) error {
+	err = a.do(ctx, "running an unclean leader election", func(client sarama.Client, _ sarama.ClusterAdmin) error {
 		return adminapi.Elect(client, sarama.UncleanElection, elect)
 	})
 	return errors.Join(err, a.reorderReplicas(ctx, restore))

@@ -77,11 +77,7 @@ func (r *run) elect(ctx context.Context, partitions []cluster.Partition, survivo
 		}
 	}
 	for i, p := range elections {
-		elections[i].Leader = chooseLeader(p, inSync[p.String()], copies[p.String()])
-		// Kafka elects the first live replica. For any other, ElectUnclean reorders the full assignment.
-		if elections[i].Leader != p.Replicas[0] {
-			elections[i].Replicas = partitions[i].Replicas
-		}
+		elections[i].Leader, elections[i].Replicas = chooseLeader(p, inSync[p.String()], copies[p.String()]), partitions[i].Replicas
 	}
 	return r.admin.ElectUnclean(ctx, elections)
 }
