@@ -194,6 +194,7 @@ var regressions = map[string]string{
 	"a replacement deletes the override that a killed renewal has left":   "encrypted:8 renew@4 replace:m1 repair",
 	"departing controllers with the metadata need no quorum recovery":     "four:0 replace:m3 empty:m1 replace:m2 repair",
 	"an unclean election works while a lost broker is cordoned":           "four:5 remove up@2 stop-all empty:m4 repair",
+	"a new controller can be lost between its formatting and its start":   "secured:13 dedicated up@7 stop-all renew@23:m5 repair",
 }
 
 func TestRegressions(t *testing.T) {
