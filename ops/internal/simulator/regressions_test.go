@@ -195,6 +195,7 @@ var regressions = map[string]string{
 	"departing controllers with the metadata need no quorum recovery":     "four:0 replace:m3 empty:m1 replace:m2 repair",
 	"an unclean election works while a lost broker is cordoned":           "four:5 remove up@2 stop-all empty:m4 repair",
 	"a new controller can be lost between its formatting and its start":   "secured:13 dedicated up@7 stop-all renew@23:m5 repair",
+	"a stopped quorum of six voters can start after a revert":             "aged:10 dedicated colocated up@40 stop-all revert repair",
 }
 
 func TestRegressions(t *testing.T) {

@@ -74,6 +74,16 @@ func TestLost_NamesAbandonedVoterOnlyIfItRestoresTheMajority(t *testing.T) {
 	}
 }
 
+func TestLost_NamesNoMoreAbandonedVotersThanNeeded(t *testing.T) {
+	for voters, want := range map[string][]string{"1 2 3": {"m1"}, "1 2 3o": {"m1", "m2"}} {
+		s := stateOf(voters, "")
+		s.Nodes[0].Abandoned, s.Nodes[1].Abandoned = true, true
+		if _, got := s.Lost(); !slices.Equal(got, want) {
+			t.Errorf("%s: got %q, want %q", voters, got, want)
+		}
+	}
+}
+
 func TestWait_SuggestsStopOnlyIfBrokerDoesNotFetch(t *testing.T) {
 	for observers, want := range map[string]remedy.Action{"3": 0, "3x": remedy.StopBroker, "": remedy.StopBroker} {
 		s := stateOf("1 2", observers)

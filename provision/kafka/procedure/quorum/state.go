@@ -181,7 +181,8 @@ func (s State) Reformatted(voter Replica) bool {
 }
 
 // Lost returns the voters without which the others are not a majority. If the voters that no longer have their directories are
-// enough for that, only they are returned, as lost. Otherwise, the abandoned ones can bring the quorum back.
+// enough for that, only they are returned, as lost. Otherwise, it returns as few abandoned ones as bring the quorum back,
+// because a stack file cannot declare all voters of an unfinished role change.
 //
 // Without a leader, Voters must come from the most complete metadata log. Several nodes may have the same ID. A voter that
 // is not among them is assumed to have its directory.
@@ -194,11 +195,11 @@ func (s State) Lost() (lost, abandoned []string) {
 			abandoned = append(abandoned, holder.Machine)
 		}
 	}
-	switch {
+	switch needed := len(lost) + len(abandoned) - (len(s.Voters)-1)/2; {
 	case 2*len(lost) >= len(s.Voters):
 		return lost, nil
-	case 2*(len(lost)+len(abandoned)) >= len(s.Voters):
-		return nil, abandoned
+	case needed > 0:
+		return nil, abandoned[:needed]
 	}
 	return nil, nil
 }
