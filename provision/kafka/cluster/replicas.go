@@ -147,30 +147,58 @@ func (p *Partition) SetEligible(e adminapi.Eligible) {
 // Records that this replica lacks are lost. Only offline partitions are affected. Replicas must be in the order
 // that the cluster reports.
 func (a *Admin) ElectUnclean(ctx context.Context, partitions []Partition) error {
+	elect := map[string][]int32{}
+	var original, reordered []Partition
+	for _, p := range partitions {
+		elect[p.Topic] = append(elect[p.Topic], p.ID)
+		// The controller elects the first live replica, however far behind it is (offlinePartitionLeaderElection). A broker
+		// that is down now may be live by then.
+		if p.Replicas[0] != p.Leader {
+			original = append(original, p)
+			p.Replicas = slices.Insert(slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return id == p.Leader }), 0, p.Leader)
+			reordered = append(reordered, p)
+		}
+	}
+	results, err := a.Reorder(ctx, reordered)
+	if err != nil {
+		return err
+	}
+	if err = a.checkElectable(ctx, original, results); err == nil {
+		err = a.do(ctx, "running an unclean leader election", func(client sarama.Client, _ sarama.ClusterAdmin) error {
+			return adminapi.Elect(client, sarama.UncleanElection, elect)
+		})
+	}
+	var restore []Partition
+	for i, p := range original {
+		if results[i] == nil {
+			restore = append(restore, p)
+		}
+	}
+	return errors.Join(err, a.reorderReplicas(ctx, restore))
+}
+
+// checkElectable returns an error if a partition was not reordered, unless Kafka cannot accept its assignment and would
+// elect the same leader anyway.
+func (a *Admin) checkElectable(ctx context.Context, partitions []Partition, results adminapi.PartitionErrors) error {
+	if results.Err() == nil {
+		return nil
+	}
 	v, err := a.View(ctx)
 	if err != nil {
 		return err
 	}
-	elect := map[string][]int32{}
-	var first, restore []Partition
-	for _, p := range partitions {
-		elect[p.Topic] = append(elect[p.Topic], p.ID)
-		// The controller elects the first live replica, however far behind it is (offlinePartitionLeaderElection).
-		if live := slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return v.Brokers[id] == "" }); len(live) == 0 || live[0] != p.Leader {
-			restore = append(restore, p)
-			p.Replicas = slices.Insert(slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return id == p.Leader }), 0, p.Leader)
-			first = append(first, p)
+	for i, p := range partitions {
+		firstLive := slices.IndexFunc(p.Replicas, func(id int32) bool { return v.Brokers[id] != "" })
+		switch invalid := errors.Is(results[i], sarama.ErrInvalidReplicaAssignment); {
+		case results[i] == nil, invalid && firstLive == slices.Index(p.Replicas, p.Leader):
+		case invalid:
+			return hint.Wrap(fmt.Errorf("kafka: reordering replicas: %w", results[i]),
+				"Kafka rejects an assignment with a cordoned or unregistered broker; use kafka-reassign-partitions.sh to replace that broker and to list the new leader first, then try again")
+		default:
+			return fmt.Errorf("kafka: reordering replicas: %w", results[i])
 		}
 	}
-	if err := a.reorderReplicas(ctx, first); errors.Is(err, sarama.ErrInvalidReplicaAssignment) {
-		return hint.Wrap(err, "Kafka rejects an assignment with a cordoned broker; use kafka-reassign-partitions.sh to replace that broker and to list the new leader first, then try again")
-	} else if err != nil {
-		return err
-	}
-	err = a.do(ctx, "running an unclean leader election", func(client sarama.Client, _ sarama.ClusterAdmin) error {
-		return adminapi.Elect(client, sarama.UncleanElection, elect)
-	})
-	return errors.Join(err, a.reorderReplicas(ctx, restore))
+	return nil
 }
 
 // reorderReplicas is like [Admin.Reorder], but joins all errors.
