@@ -196,6 +196,7 @@ var regressions = map[string]string{
 	"an unclean election works while a lost broker is cordoned":           "four:5 remove up@2 stop-all empty:m4 repair",
 	"a new controller can be lost between its formatting and its start":   "secured:13 dedicated up@7 stop-all renew@23:m5 repair",
 	"a stopped quorum of six voters can start after a revert":             "aged:10 dedicated colocated up@40 stop-all revert repair",
+	"a stopped cluster does not start with a change that discards its CA": "secured:0 dedicated up@65 security stop-all tls up refused=in_the_same_run repair",
 }
 
 func TestRegressions(t *testing.T) {
@@ -280,5 +281,14 @@ func TestUncleanElection_CordonPreventsChoosingFullestReplica(t *testing.T) {
 	s.must("remove up@2 stop:m2 wait stop-all empty:m4 revert up wait")
 	if message := s.ops("topic elect --unclean --yes", interruption{}); !strings.Contains(message, "replace that broker") || s.traced("after an unclean election") {
 		s.fatalf("got %q, want a hint and no election", message)
+	}
+}
+
+// A stopped broker that comes first could be unfenced just before the election.
+func TestUncleanElection_ReordersPastStoppedBroker(t *testing.T) {
+	s := newDiskScenario(t, "dedicated:1")
+	s.must("stop:m2 stop:m1 wait lose:m3 wait start:m2 wait elect")
+	if !s.traced("is reassigned to [2 1 3]") || !s.traced("is reassigned to [1 2 3]") || !s.traced("after an unclean election") {
+		s.fatalf("got %q, want an election with broker 2 first, and then the original order", s.last.message)
 	}
 }

@@ -84,6 +84,10 @@ func (c Change) Guard(ctx context.Context) (Guarded, error) {
 	if err := c.checkAdoption(ctx, roll); err != nil {
 		return Guarded{}, err
 	}
+	// The update that starts a stopped cluster would discard the CA.
+	if err := (encryption.Encryption{Spec: c.Spec, Previous: c.previousSpecs(), Roll: roll}).CheckKeepsTLS(ctx); err != nil {
+		return Guarded{}, err
+	}
 	if s := c.startup(ctx, roll, choose); s != nil {
 		return Guarded{Startup: s}, nil
 	}
@@ -121,9 +125,6 @@ func (c Change) guard(ctx context.Context, roll restartgate.Roll, choose func(co
 		return Guarded{}, err
 	}
 	listeners := encryption.Encryption{Spec: spec, Previous: previous, Roll: roll, SelectListener: choose, ForceClosePorts: c.ForceClosePorts, Machines: c.Machines}
-	if err := listeners.CheckKeepsTLS(ctx); err != nil {
-		return Guarded{}, err
-	}
 	roll.Leaving, roll.ReplacedInPlace = markDown(ctx, roll), c.replacedInPlace(ctx, roll)
 	c.markNeverCreated(ctx, roll.Leaving, func(name string) storage.Disk { return roll.Disks[name] })
 	c.markNeverCreated(ctx, controllers, func(name string) storage.Disk { return storage.ControllerDisk(previous[0], roll.Disks[name].Machine) })
