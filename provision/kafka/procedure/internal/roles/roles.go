@@ -83,15 +83,18 @@ func (c Change) Differs(ctx context.Context, absent []string) bool {
 	return !migrating && s.Reassigns()
 }
 
-// OnlyRepairs reports whether all nodes keep their roles, and every voter that has to leave the quorum is down. It
-// ignores the previous specs, because an update can be killed before it has changed any role.
+// OnlyRepairs reports whether every voter that has to leave the quorum is down, and all nodes keep their roles, except for
+// brokers that have already left it. It ignores the previous specs, because an update can be killed before it has changed any role.
 func (c Change) OnlyRepairs(ctx context.Context, absent []string) bool {
 	_, running, err := c.describe(ctx)
 	if err != nil {
 		return false
 	}
 	installed, _ := c.inspect(ctx, absent)
-	return len(mismatched(installed)) == 0 && !slices.ContainsFunc(running.Former(), func(r quorum.Replica) bool { return r.CaughtUp })
+	affectsQuorum := func(machine string) bool {
+		return len(running.FormerOn(machine)) > 0 || slices.ContainsFunc(running.Nodes, func(n quorum.Node) bool { return n.Controller && n.Machine == machine })
+	}
+	return !slices.ContainsFunc(mismatched(installed), affectsQuorum) && !slices.ContainsFunc(running.Former(), func(r quorum.Replica) bool { return r.CaughtUp })
 }
 
 // Kind returns the kind of procedure that the declarations imply.
