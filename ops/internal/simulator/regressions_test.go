@@ -197,6 +197,8 @@ var regressions = map[string]string{
 	"a new controller can be lost between its formatting and its start":   "secured:13 dedicated up@7 stop-all renew@23:m5 repair",
 	"a stopped quorum of six voters can start after a revert":             "aged:10 dedicated colocated up@40 stop-all revert repair",
 	"a stopped cluster does not start with a change that discards its CA": "secured:0 dedicated up@65 security stop-all tls up refused=in_the_same_run repair",
+	"all migration controllers run before a new broker is in KRaft mode":  "zookeeper:10 heap migrate finalize@55 add up@27 wipe:m2 repair",
+	"an upgrade that ends a role change can replace a lost controller":    "secured:5 dedicated up@79 upgrade up@21:m5 repair",
 }
 
 func TestRegressions(t *testing.T) {

@@ -231,7 +231,9 @@ func (m Migration) forwardSteps(obs observation) ([]fleet.Step, error) {
 	}
 	last := fleet.Step{Text: textMigrated, Gates: m.kraftGates()}
 	// A previous run may have been interrupted before it started all controllers.
-	missing := obs.any(func(p machineStatus) bool { return p.installed && p.phase() < kafka.Copying })
+	missing := obs.any(func(p machineStatus) bool {
+		return p.installed && (p.phase() < kafka.Copying || p.phase() == kafka.Copying && p.idle)
+	})
 	if obs.copyErr == nil && obs.hasLeader && !missing {
 		return []fleet.Step{last}, nil
 	}

@@ -22,8 +22,8 @@ type machineStatus struct {
 	// of the KRaft metadata log, which is useless in ZooKeeper mode. pending is true if the broker has not been
 	// restarted since its files changed.
 	holds, stale, pending bool
-	// stopped is true if the broker is not running.
-	stopped bool
+	// stopped is true if the broker is not running, and idle if its migration controller is installed but not running.
+	stopped, idle bool
 	// brokerOnly is true if the machine gets no controller. moved is true if its broker's bootstrap list names no
 	// migration controller.
 	brokerOnly, moved bool
@@ -66,7 +66,8 @@ func statusOf(broker, controller storage.Observation, brokerOnly bool) machineSt
 	return machineStatus{
 		roles: settings["process.roles"], copying: settings[migrates],
 		installed: broker.Configured, controller: controller.Configured, writes: controller.Settings()[migrates] == "true",
-		holds: controller.Occupied || controller.Running(), stale: broker.Log.Exists, pending: broker.Pending, stopped: !broker.Running(),
+		holds: controller.Occupied || controller.Running(), stale: broker.Log.Exists, pending: broker.Pending,
+		stopped: !broker.Running(), idle: controller.Configured && !controller.Running(),
 		brokerOnly: brokerOnly, moved: settings[kafka.BootstrapControllersKey] != "" && !broker.BootstrapsFromPort(kafka.MigrationPort),
 	}
 }
