@@ -23,7 +23,7 @@ type fakeNode struct {
 	end, epoch               int
 	unreachable, uninstalled bool
 	brokerOnly               bool
-	release, config          string
+	release, config, state   string
 	checkpoint               string
 	partitionDir             string
 	voters                   []int32
@@ -43,6 +43,9 @@ func (n fakeNode) runner(name string, id int32, voters []int32) remote.Runner {
 		config := "controller.listener.names=CONTROLLER\ncontroller.quorum.bootstrap.servers=h:9093\n" + n.config
 		dir = "installed\n"
 		installation = "user\tkafka\t/home/kafka\nrelease\t" + cmp.Or(n.release, "4.4.0") + "\nconfig\t" + base64.StdEncoding.EncodeToString([]byte(config)) + "\n"
+	}
+	if n.state != "" {
+		installation += "enabled\nstate\t" + n.state + "\n"
 	}
 	if n.end > 0 {
 		dir += fmt.Sprintf("formatted\t/data\tCLUSTER\t%d\t%s\nrecords\t/data\n", id, directoryOf(id))

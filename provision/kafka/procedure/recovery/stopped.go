@@ -9,7 +9,7 @@ import (
 	"weir/provision/remote"
 )
 
-// Stopped returns the stopped nodes that start at boot, or that were disabled for a successor that never started. Starting them
+// Stopped returns the stopped or stopping nodes that start at boot, or that were disabled for a successor that never started. Starting them
 // is as safe as a reboot, because the result is empty if a recovery is unfinished, or if a node whose data is missing or
 // unreachable may return with newer records. The nodes on the departing machines do not return.
 func (c Cluster) Stopped(ctx context.Context, departing []string) []Node {
@@ -22,7 +22,8 @@ func (c Cluster) Stopped(ctx context.Context, departing []string) []Node {
 	}
 	var stopped []Node
 	for _, n := range nodes {
-		if n.HasMetadata() && n.dir.State == "inactive" && (n.dir.Enabled || c.hasSuccessor(n.Node) && !c.isReplaced(ctx, n)) {
+		stops := n.dir.State == "inactive" || n.dir.State == "deactivating" // a broker without a quorum takes minutes to shut down
+		if n.HasMetadata() && stops && (n.dir.Enabled || c.hasSuccessor(n.Node) && !c.isReplaced(ctx, n)) {
 			stopped = append(stopped, n.Node)
 		}
 	}
