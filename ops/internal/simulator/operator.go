@@ -34,7 +34,7 @@ func edit(message string, restore func(f *stackFile, applied stackFile)) remedy 
 	}}
 }
 
-var startHint = regexp.MustCompile("`ops exec (m[0-9]+)? ?--root -- systemctl start")
+var startHint = regexp.MustCompile("`ops exec (m[0-9]+)? ?--root -- (?:sh -c '[^']*)?systemctl start")
 
 // remedies is the operator's reading of weir's hints. The first that matches applies. A hint that is missing here
 // shows up as a dead end, so a new hint needs an entry.

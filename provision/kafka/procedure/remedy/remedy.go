@@ -63,7 +63,8 @@ func (r Remedy) String() string {
 	machines := strings.Join(r.Machines, ", ")
 	switch r.Action {
 	case StartNodes:
-		return "if nodes are stopped, start them as they are with `ops exec --root -- systemctl start --all 'weir-kafka*'`; " +
+		// The shell lists the enabled units. systemctl would match the pattern only against loaded ones, and it unloads stopped units.
+		return "if nodes are stopped, start them as they are with `ops exec --root -- sh -c 'cd /etc/systemd/system/multi-user.target.wants && systemctl start weir-kafka*'`; " +
 			"they can take minutes to start, so try again once `ops status` shows a serving broker; if most controllers have lost their disks, see " + RecoveryManual
 	case RecoverQuorum:
 		text := fmt.Sprintf("restore the disks of %s; if they are permanently lost, see %s and run `%s --dry-run`", machines, RecoveryManual, RecoverCommand(r.Machines))
