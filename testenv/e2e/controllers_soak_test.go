@@ -6,9 +6,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"regexp"
 	"strings"
 	"testing"
 
+	"weir/provision/kafka/procedure/remedy"
 	"weir/testenv"
 )
 
@@ -120,6 +122,8 @@ func TestDedicatedControllers_Lifecycle_Soak(t *testing.T) {
 	step(t, "admin commands", a.testAdminCommands)
 	step(t, "rolling restart", a.testRollingRestart)
 	step(t, "disk loss", a.testDiskLoss)
+	step(t, "data deleted while running", a.testDeletedData)
+	step(t, "suggested start", a.testSuggestedStart)
 	step(t, "add, remove and replace", a.testAddRemoveAndReplace)
 	step(t, "broker setting", a.testBrokerSetting)
 }
@@ -180,6 +184,38 @@ until [ $(systemctl show --property=NRestarts --value $unit) -ge 3 ]; do sleep 1
 	if after := a.brokers(t); !maps.Equal(after, before) {
 		t.Errorf("the brokers' processes are %v, were %v; want the same", after, before)
 	}
+}
+
+// A controller whose files are deleted follows the leader until the next election.
+func (a dedicatedCluster) testDeletedData(t *testing.T) {
+	controllers := func() map[string]string {
+		return a.processes(t, "weir-kafka-controller.service", "apart-1", "apart-4", "apart-5")
+	}
+	before := controllers()
+	on(t, testenv.Machine{Stack: dedicatedStack, Name: "apart-5"}, "find /var/lib/weir/kafka-controller -mindepth 1 -delete")
+	wantAll(t, a.mustOps(t, 10, "doctor", "--stack", dedicatedStack).all(), "has no meta.properties", "apart-5 --root -- systemctl stop weir-kafka-controller")
+	wantAll(t, a.mustOps(t, 1, "roll", "--stack", dedicatedStack, "--only", "3004", "--yes", "--timeout", "5s").all(), "controller 3005 on apart-5 is running without its data")
+	if after := controllers(); !maps.Equal(after, before) {
+		t.Errorf("the controllers' processes are %v, were %v; want the same", after, before)
+	}
+	a.mustOps(t, 0, "exec", "--stack", dedicatedStack, "apart-5", "--root", "--", "systemctl", "stop", "weir-kafka-controller")
+	a.mustOps(t, 0, "repair", "--stack", dedicatedStack, "--yes")
+	a.mustOps(t, 0, "roll", "--stack", dedicatedStack, "--only", "3004,3005", "--yes")
+}
+
+// The suggested command must start units that systemd has unloaded.
+func (a dedicatedCluster) testSuggestedStart(t *testing.T) {
+	script := regexp.MustCompile("`ops exec --root -- sh -c '([^']*)'`").FindStringSubmatch(remedy.For(remedy.StartNodes).String())
+	if script == nil {
+		t.Fatal("the remedy has no script")
+	}
+	a.mustOps(t, 0, "exec", "--stack", dedicatedStack, "--root", "--", "sh", "-c",
+		"systemctl stop --no-block 'weir-kafka*'; systemctl kill --signal=KILL 'weir-kafka*'; systemctl stop 'weir-kafka*'; systemctl reset-failed")
+	a.mustOps(t, 0, "exec", "--stack", dedicatedStack, "--root", "--", "sh", "-c", script[1])
+	eventually(t, "the cluster is healthy", func() bool {
+		r, err := a.ops(t.Context(), "status", "--stack", dedicatedStack)
+		return err == nil && r.code == 0
+	})
 }
 
 // Broker-only settings are also written to the controllers' files, but must not restart the controllers.

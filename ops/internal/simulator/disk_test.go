@@ -211,3 +211,21 @@ func TestFullDisk_DuringOtherProcedures(t *testing.T) {
 		})
 	}
 }
+
+func TestDeletedControllerData_NoVoterStopsUntilItIsRebuilt(t *testing.T) {
+	for _, actions := range []string{"roll", "upgrade up"} {
+		t.Run(actions, func(t *testing.T) {
+			s := newDiskScenario(t, "dedicated:1")
+			s.world.DeleteControllerData("m5")
+			s.must(actions)
+			if !strings.Contains(s.last.message, "controller 3005 on m5 is running without its data") || s.traced("restart weir-kafka-controller") {
+				s.fatalf("got %q, want a refusal before any controller restarts", s.last.message)
+			}
+			s.must("stop:m5 wait")
+			s.wantUpToRepair()
+			if s.must("roll"); s.last.message != "" {
+				s.fatalf("the rolling restart failed after the repair: %s", s.last.message)
+			}
+		})
+	}
+}

@@ -56,7 +56,7 @@ func (c *checker) requireMetadata(ctx context.Context, from time.Time) (clusterM
 // checkBrokers passes if the registered brokers are exactly the declared ones and each of them responds. All
 // brokers must agree on the cluster ID (also in meta.properties) and the controller, and run the same version,
 // as determined from the jar that the process has open. In KRaft mode, every declared controller must be a
-// voter that follows the leader, and there must be no other voters.
+// voter that has its data and follows the leader, and there must be no other voters.
 func checkBrokers(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("waiting for all brokers to respond")
 	var k *status.Kafka
@@ -74,7 +74,8 @@ func checkBrokers(ctx context.Context, c *checker, r *recorder) {
 			return []report.Finding{noBroker(c.cluster, err)}
 		}
 		k = a.kafka
-		return slices.Concat(evalBrokers(c.cluster, *k, c.unfinished), c.evalControllers(*k), evalIdentity(c.cluster, *k, states), evalVersions(c.cluster, states))
+		return slices.Concat(evalBrokers(c.cluster, *k, c.unfinished), c.evalControllers(*k), evalControllerData(c.cluster, states),
+			evalIdentity(c.cluster, *k, states), evalVersions(c.cluster, states))
 	})...)
 	r.fail(uncheckedMachines(states, "the node's version and meta.properties", c.hasNode)...)
 	r.addMachines(brokerMachines(c.cluster)...)

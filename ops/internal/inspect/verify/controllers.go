@@ -8,9 +8,11 @@ import (
 
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
+	"weir/provision/inventory"
 	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/procedure"
+	"weir/provision/kafka/procedure/remedy"
 )
 
 // evalControllers checks that there is an active controller and that exactly the declared controllers
@@ -67,6 +69,19 @@ func (c *checker) evalVoters(quorum *adminapi.Quorum) (all []report.Finding) {
 			f.To = machine
 		}
 		all = append(all, f)
+	}
+	return all
+}
+
+// evalControllerData reports the separate controllers that run without their data. They follow the leader until the next election.
+func evalControllerData(c inventory.Cluster, states []status.Machine) (all []report.Finding) {
+	for _, s := range states {
+		if u, _ := s.Service(inventory.ControllerService); s.ControllerUnformatted && u.Running() && !u.Restarting() && len(s.WrongMounts) == 0 {
+			all = append(all, report.Finding{
+				Machine: s.Name, Found: "the controller is running, but " + c.Kafka.Controllers.DataDir + " has no meta.properties",
+				Expected: "a controller that can restart", Next: remedy.For(remedy.RebuildController, s.Name).String(), Cause: true,
+			})
+		}
 	}
 	return all
 }

@@ -75,6 +75,11 @@ func (w *World) EmptyController(name string) {
 	})
 }
 
+// DeleteControllerData deletes the directory of a machine's separate controller, which keeps running with its open files.
+func (w *World) DeleteControllerData(name string) {
+	w.alter(name, "has lost its running controller's data", func(m *machine) { m.unit(kafka.ControllerUnit).node.disk().deleted = true })
+}
+
 func (w *World) swapDisks(name, event string, change func(*logDir)) {
 	w.Stop(name)
 	w.alter(name, event, func(m *machine) {

@@ -190,6 +190,9 @@ func (s *state) stopUnit(m *machine, name string) {
 	if u.frozen = false; u.node != nil { // systemd sends SIGCONT after SIGTERM
 		s.shutDown(u.node)
 	}
+	if u.node != nil && u.node.disk() != nil && u.node.disk().deleted {
+		delete(m.dirs, u.node.dir)
+	}
 	u.active, u.exited, u.node = false, time.Time{}, nil
 	s.checkQuorum()
 }

@@ -21,7 +21,10 @@ import (
 // logDir returns the path of the directory that a script inspects, and its content if it is formatted.
 func (s script) logDir() (string, *logDir) {
 	dir := s.argsAfter("set -f -- ")[0]
-	return dir, s.machine.dirs[dir]
+	if d := s.machine.dirs[dir]; d != nil && !d.deleted {
+		return dir, d
+	}
+	return dir, nil
 }
 
 func (s script) inspectService(v map[string]string) {

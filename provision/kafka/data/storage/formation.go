@@ -50,7 +50,7 @@ func formWith(nodes []Observation, began func(cluster string) bool) (Formation, 
 		if !n.Formatted {
 			f.Unformatted = append(f.Unformatted, n.Machine)
 		}
-		if n.lost() {
+		if n.Lost() {
 			lost = append(lost, n.Machine)
 		}
 	}

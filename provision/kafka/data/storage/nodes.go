@@ -179,7 +179,7 @@ func (n Nodes) Form(dirs []Observation) (Formation, error) {
 	if n.ClusterID == nil {
 		return form(dirs, voters)
 	}
-	if lost := slices.IndexFunc(dirs, Observation.lost); lost >= 0 && !slices.ContainsFunc(dirs, func(d Observation) bool { return d.Records }) {
+	if lost := slices.IndexFunc(dirs, Observation.Lost); lost >= 0 && !slices.ContainsFunc(dirs, func(d Observation) bool { return d.Records }) {
 		return Formation{}, hint.Wrap(fmt.Errorf("machine %s: the controller has lost its metadata, and no other controller has a copy; nothing was formatted", dirs[lost].Machine),
 			"remount the disks")
 	}

@@ -60,8 +60,8 @@ type Observation struct {
 	bootstrap int16
 }
 
-// lost reports whether the node was installed but has lost its metadata.
-func (n Observation) lost() bool { return n.Installed && !n.Formatted && n.removedDirCluster == "" }
+// Lost reports whether the node was installed but has lost its metadata.
+func (n Observation) Lost() bool { return n.Installed && !n.Formatted && n.removedDirCluster == "" }
 
 //go:embed observe.sh
 var observeScript string

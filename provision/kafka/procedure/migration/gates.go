@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -125,7 +126,7 @@ func (c combinedGates) CanStop(ctx context.Context, machine string) error {
 	}
 	id, _ := c.ID(machine)
 	_, block := c.controllers.CanStopController(v, kafka.ControllerID(id))
-	return block.Err()
+	return cmp.Or(block.Err(), c.controllers.CheckDirectories(ctx, v, kafka.ControllerID(id)))
 }
 
 // release prepares a machine's controller to stop. A departing one leaves the quorum.

@@ -33,6 +33,8 @@ const (
 	Redeclare
 	// StopBroker stops a broker that cannot find the quorum, so that the next update starts it with the current voters' addresses.
 	StopBroker
+	// RebuildController stops a controller that runs without its data, so that a repair formats its directory.
+	RebuildController
 	// AddController gives a quorum of one voter a second one.
 	AddController
 )
@@ -82,6 +84,8 @@ func (r Remedy) String() string {
 		return "declare the node on " + machines + " again, start the cluster with `ops up`, then remove it"
 	case StopBroker:
 		return "if it cannot find the controllers, stop it with `ops exec " + strings.Join(r.Machines, " ") + " --root -- systemctl stop weir-kafka`, then run `ops up`"
+	case RebuildController:
+		return "stop it with `ops exec " + strings.Join(r.Machines, " ") + " --root -- systemctl stop weir-kafka-controller`, then run `ops repair`"
 	case AddController:
 		return "declare a controller on another machine as well, and run `ops up`; after a quorum recovery, revert this change until the lost nodes are rebuilt"
 	}

@@ -3,6 +3,7 @@ package restartgate
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"weir/provision/kafka/data/storage"
 	"weir/provision/kafka/procedure/quorum"
 	"weir/provision/remote/address"
+	"weir/provision/remote/parallel"
 )
 
 // Controllers holds the health gates for a rolling restart of dedicated controllers. The Brokers and Leaving
@@ -94,10 +96,32 @@ func (c Controllers) CanStop(ctx context.Context, machine string) error {
 	}
 	id, _ := c.ID(machine)
 	warn, block := c.CanStopController(v, id)
-	if len(warn) > 0 && len(block) == 0 && c.Warn != nil {
+	if len(block) > 0 {
+		return block.Err()
+	}
+	if len(warn) > 0 && c.Warn != nil {
 		c.Warn(machine, warn)
 	}
-	return block.Err()
+	return c.CheckDirectories(ctx, v, id)
+}
+
+// CheckDirectories returns an error if a voter is about to stop while a controller follows the leader without its data. That
+// controller keeps writing to its open files, and exits at the next election. These must be the gates of separate controllers,
+// because a broker soon notices a missing directory. A machine that cannot be inspected is left to the other gates.
+func (r Roll) CheckDirectories(ctx context.Context, v cluster.View, stopping int32) error {
+	if !v.Votes(stopping) {
+		return nil
+	}
+	return parallel.Each(slices.Sorted(maps.Keys(r.Disks)), func(machine string) error {
+		id, _ := r.ID(machine)
+		if r.Disks[machine].Machine == nil || !v.Follows(id) || id == stopping && !r.Declares(machine) {
+			return nil
+		}
+		if seen, err := r.Disks[machine].Observe(ctx, id); err != nil || !seen.Lost() {
+			return nil
+		}
+		return fmt.Errorf("controller %d on %s is running without its data in %s, and would not survive an election or a restart", id, machine, r.Disks[machine].Dir)
+	})
 }
 
 // Release removes a departing controller from the quorum.
