@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
@@ -13,6 +14,7 @@ import (
 	"weir/infra/provider/internal/recorder"
 	"weir/provision/machine"
 	"weir/provision/machine/systemd"
+	"weir/provision/message/hint"
 )
 
 // newRuns returns a Runs for the given options. Run logs are only created if the project has a .weir directory,
@@ -45,16 +47,23 @@ func findProjectDir() (dir string, err error) {
 // withRecording attaches a recorder to each engine request. It has to wrap infer, because only this layer knows
 // which stack and resource a request is for.
 func withRecording(provider p.Provider, runs *Runs) p.Provider {
-	read, create, update, remove := provider.Read, provider.Create, provider.Update, provider.Delete
+	read, create, update, remove, cancel := provider.Read, provider.Create, provider.Update, provider.Delete, provider.Cancel
+	var stop interruption
+	provider.Cancel = func(ctx context.Context) error {
+		stop.requested.Store(true)
+		return cancel(ctx)
+	}
 	provider.Read = func(ctx context.Context, req p.ReadRequest) (p.ReadResponse, error) {
 		ctx, a := runs.Open(ctx, req.Urn, false)
 		redactInputs(a, req.Inputs, req.Properties)
-		return read(ctx, req)
+		res, err := read(ctx, req)
+		return res, stop.explain(ctx, err, nil)
 	}
 	provider.Create = func(ctx context.Context, req p.CreateRequest) (res p.CreateResponse, err error) {
 		runs.Work(ctx, req.Urn, machine.Create, req.DryRun, func(ctx context.Context) (*p.InitializationFailed, error) {
 			redactInputs(recorder.From(ctx), req.Properties)
 			res, err = create(ctx, req)
+			err = stop.explain(ctx, err, res.PartialState)
 			return res.PartialState, err
 		})
 		return res, err
@@ -63,6 +72,7 @@ func withRecording(provider p.Provider, runs *Runs) p.Provider {
 		runs.Work(ctx, req.Urn, machine.Change, req.DryRun, func(ctx context.Context) (*p.InitializationFailed, error) {
 			redactInputs(recorder.From(ctx), req.Inputs, req.State)
 			res, err = update(ctx, req)
+			err = stop.explain(ctx, err, res.PartialState)
 			return res.PartialState, err
 		})
 		return res, err
@@ -70,12 +80,30 @@ func withRecording(provider p.Provider, runs *Runs) p.Provider {
 	provider.Delete = func(ctx context.Context, req p.DeleteRequest) (err error) {
 		runs.Work(ctx, req.Urn, machine.Remove, false, func(ctx context.Context) (*p.InitializationFailed, error) {
 			redactInputs(recorder.From(ctx), req.Properties)
-			err = remove(ctx, req)
+			err = stop.explain(ctx, remove(ctx, req), nil)
 			return nil, err
 		})
 		return err
 	}
 	return provider
+}
+
+// interruption records the engine's Cancel request. The error of a partial failure is only text, so its type does not show that cause.
+type interruption struct{ requested atomic.Bool }
+
+// explain adds the next step to a failure that follows Ctrl-C in the Pulumi CLI, and makes it match [context.Canceled].
+// err and partial can be nil.
+func (i *interruption) explain(ctx context.Context, err error, partial *p.InitializationFailed) error {
+	if err == nil || !i.requested.Load() || !recorder.UnderCLI(ctx) {
+		return err
+	}
+	reword := func(text string) string {
+		return strings.ReplaceAll(text, context.Canceled.Error(), "the run was interrupted") + "\n" + hint.Line("to resume, run the same command again")
+	}
+	for n, reason := range value(partial).Reasons {
+		partial.Reasons[n] = reword(reason)
+	}
+	return formattedError{context.Canceled, reword(hint.Message(err))}
 }
 
 // redactInputs masks the inputs that the program marked as secret, including their quoted form in a systemd

@@ -80,6 +80,8 @@ type Work struct {
 	// Error is the reason why the operation failed. It is empty on success.
 	Error   string  `json:"error,omitempty"`
 	Seconds float64 `json:"seconds,omitempty"`
+	// Interrupted is true if the operation failed because the run was canceled.
+	Interrupted bool `json:"interrupted,omitempty"`
 }
 
 // Step records a completed step. Machine is empty for a cluster-level step.

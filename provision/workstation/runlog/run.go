@@ -47,7 +47,7 @@ func runOf(id string, entries []Entry, running bool) Run {
 	r := Run{ID: id}
 	open := map[string]bool{} // resources with an operation in progress
 	machines, begun := map[string]bool{}, map[string]bool{}
-	moves := false
+	moves, failed := false, false
 	for _, e := range entries {
 		switch {
 		case e.Begin != nil:
@@ -55,6 +55,7 @@ func runOf(id string, entries []Entry, running bool) Run {
 		case e.Work != nil:
 			open[e.Resource] = !e.Work.Ended
 			r.count(*e.Work)
+			failed = failed || e.Work.Error != "" && !e.Work.Interrupted
 		case e.Step != nil:
 			r.Changed.Steps++
 			if e.Step.Machine != "" {
@@ -80,7 +81,7 @@ func runOf(id string, entries []Entry, running bool) Run {
 			delete(open, resource)
 		}
 	}
-	r.Outcome = cmp.Or(r.Outcome, r.inferOutcome(running, len(open)))
+	r.Outcome = cmp.Or(r.Outcome, r.inferOutcome(running, failed, len(open)))
 	if r.Outcome == CutOff {
 		maps.Copy(machines, begun)
 	}
@@ -111,15 +112,17 @@ func (r *Run) count(w Work) {
 const PulumiCommand = "pulumi"
 
 // inferOutcome returns the outcome of a run that has no End entry. open is the number of resources with an
-// unfinished operation.
-func (r *Run) inferOutcome(running bool, open int) Outcome {
+// unfinished operation, and failed is true if an operation failed without being interrupted.
+func (r *Run) inferOutcome(running, failed bool, open int) Outcome {
 	switch {
 	case running:
 		return Running
 	case r.Command != PulumiCommand || open > 0:
 		return CutOff
-	case len(r.Errors) > 0:
+	case failed:
 		return Failed
+	case len(r.Errors) > 0:
+		return Interrupted
 	}
 	return Done
 }

@@ -277,7 +277,7 @@ func unfinishedReason(cause error) string {
 	}
 	reason := "the change was interrupted"
 	if stopped, ok := errors.AsType[*rollout.Error](cause); ok && len(stopped.Pending) > 0 {
-		reason += " before it was applied to " + strings.Join(stopped.Pending, ", ")
+		reason += " before it finished on " + strings.Join(slices.Concat(stopped.Unchecked, stopped.Pending), ", ") // some may have restarted
 	}
 	return reason
 }

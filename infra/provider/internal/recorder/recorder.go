@@ -135,7 +135,7 @@ func (r *Runs) Work(ctx context.Context, urn resource.URN, action machine.Action
 	ended := runlog.Work{Action: action, Ended: true, Seconds: runlog.Seconds(time.Since(start))}
 	switch {
 	case err != nil:
-		ended.Error = err.Error()
+		ended.Error, ended.Interrupted = err.Error(), errors.Is(err, context.Canceled)
 	case partial != nil:
 		ended.Error = strings.Join(partial.Reasons, "; ")
 	}
