@@ -5,12 +5,15 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"sync"
 
 	"github.com/pulumi/pulumi/sdk/v3/go/common/resource"
+	"github.com/pulumi/pulumi/sdk/v3/go/common/tokens"
 	"github.com/pulumi/pulumi/sdk/v3/go/common/util/mapper"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
+	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 
 	"weir/provision/kafka/client/adminpool"
 	"weir/provision/remote"
@@ -45,6 +48,9 @@ func locations(i identity, inputs property.Map) (all []string) {
 			route += " " + textAt(server, "address") + " " + textAt(server, "connection", "jump", "address")
 		}
 		all = append(all, route)
+		if name := textAt(server, "machine"); name != "" && i.Cluster != "" && !isRecreated(i.Kind) { // a machine can get a new address
+			all = append(all, name)
+		}
 		return v
 	})
 	return all
@@ -93,32 +99,69 @@ func (o *observed) ofKind(kind string) map[resource.URN]property.Map {
 	return found
 }
 
+// observeChildren returns the option that adds the children of a Cluster resource to e.constructed.
+func (e *Env) observeChildren(cluster resource.URN) pulumi.ResourceOption {
+	return pulumi.Transformations([]pulumi.ResourceTransformation{func(child *pulumi.ResourceTransformationArgs) *pulumi.ResourceTransformationResult {
+		args, inputs := reflect.Indirect(reflect.ValueOf(child.Props)), property.Map{}
+		if args.Kind() != reflect.Struct {
+			return nil
+		}
+		for key, field := range map[string]string{"cluster": "Cluster", "stack": "Stack", "name": "Name", "machine": "Machine"} {
+			if v := args.FieldByName(field); v.IsValid() {
+				text, _ := v.Interface().(pulumi.String)
+				inputs = inputs.Set(key, property.New(string(text)))
+			}
+		}
+		e.constructed.add(resource.NewURN(cluster.Stack(), cluster.Project(), cluster.QualifiedType(), tokens.Type(child.Type), child.Name), inputs)
+		return nil
+	}})
+}
+
+// constructs reports whether this process has constructed the Cluster resource with a name.
+func (e *Env) constructs(name string) bool {
+	for _, owner := range e.clusters.Range {
+		if owner == name {
+			return true
+		}
+	}
+	return false
+}
+
 // claimQuery requests the declared resources that may manage an object.
 type claimQuery struct {
 	Identity  identity
 	Locations []string
-	// ByClusterID also requests the resources at other locations, with the ids of their clusters.
+	// Parent names the Cluster resource that has managed the object, if any.
+	Parent string
+	// ByClusterID requests the cluster ids of the resources at other locations.
 	ByClusterID bool
 }
 
 // claim is a declared resource. It holds no secret, because it is sent to other processes.
 type claim struct {
 	URN resource.URN
-	// Elsewhere is true if it shares no location with the query. It then has a ClusterID, or the reason why that is Unknown.
+	// Constructed is true if the claim comes from the resource's parent. It then has only a URN.
+	Constructed bool
+	// AwaitsCreation is true if the engine deletes the old resource first.
+	AwaitsCreation bool
+	// Elsewhere is true if it shares no location with the query. It can then have a ClusterID, or the reason why that is Unknown.
 	Elsewhere          bool
 	ClusterID, Unknown string
 	// Grant is set for a user.
 	Grant *UserGrant
 }
 
-// claims responds to a query with the resources that this process has checked.
+// claims responds to a query with the resources that this process has constructed or checked.
 func (e *Env) claims(ctx context.Context, q claimQuery) (all []claim) {
-	for urn, inputs := range e.declared.with(q.Identity) {
-		c := claim{URN: urn, Elsewhere: !overlap(q.Locations, locations(q.Identity, inputs))}
-		if c.Elsewhere && !q.ByClusterID {
-			continue
+	for urn := range e.constructed.with(q.Identity) {
+		if clusterResourceOf(urn) == q.Parent || !e.constructs(q.Parent) { // two Cluster resources of a program are two clusters
+			all = append(all, claim{URN: urn, Constructed: true})
 		}
-		if c.Elsewhere {
+	}
+	for urn, inputs := range e.declared.with(q.Identity) {
+		awaits, _ := e.awaitsCreation.Load(urn)
+		c := claim{URN: urn, AwaitsCreation: awaits == true, Elsewhere: !overlap(q.Locations, locations(q.Identity, inputs))}
+		if c.Elsewhere && q.ByClusterID {
 			var err error
 			if c.ClusterID, err = e.clusterID(ctx, inputs); err != nil {
 				c.Unknown = err.Error()

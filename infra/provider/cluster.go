@@ -38,7 +38,7 @@ func (e *Env) construct(ctx context.Context, req p.ConstructRequest) (p.Construc
 	slices.Sort(req.Dependencies)
 	req.Dependencies, req.Inputs = slices.Compact(req.Dependencies), property.Map{}
 	return p.ProgramConstruct(ctx, req, func(ctx *pulumi.Context, _, name string, _ pulumiprovider.ConstructInputs, opts pulumi.ResourceOption) (*pulumiprovider.ConstructResult, error) {
-		c, err := clusterresource.New(ctx, e.Project, name, inputs, &e.clusters, func(text string) string { return recorder.Render(request, text) }, pulumi.Composite(opts, aliases))
+		c, err := clusterresource.New(ctx, e.Project, name, inputs, &e.clusters, func(text string) string { return recorder.Render(request, text) }, pulumi.Composite(opts, aliases, e.observeChildren(req.Urn)))
 		if err != nil {
 			return nil, rendered(request, formatted(err), nil)
 		}

@@ -32,6 +32,10 @@ type Env struct {
 
 	// declared holds the inputs that the engine has checked, and stored the states that it has refreshed or handed over.
 	declared, stored observed
+	// constructed holds the identities of the Cluster resources' children. The engine checks only those within --target.
+	constructed observed
+	// awaitsCreation has a bool for each checked URN.
+	awaitsCreation sync.Map
 	// siblings is nil if this process serves all of the engine's providers.
 	siblings *siblings.Member[claimQuery, []claim]
 

@@ -3,12 +3,14 @@ package provider
 import (
 	"context"
 	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/IBM/sarama"
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi/sdk/v3/go/auto/optup"
+	"github.com/pulumi/pulumi/sdk/v3/go/common/resource"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 
@@ -156,8 +158,68 @@ func TestSuccessors_ComparesClusterIDsOfOtherBrokers(t *testing.T) {
 		env := &Env{Fleet: &fleet.Fleet{Pool: remote.NewPool()}}
 		defer env.Close()
 		env.declared.add(urn("Topic")+"2", topicIn(id))
-		if got, err := env.successors(t.Context(), p.DeleteRequest{Urn: urn("Topic"), Properties: topicIn("same")}); err != nil || len(got) != want {
+		if got, _, err := env.successors(t.Context(), p.DeleteRequest{Urn: urn("Topic"), Properties: topicIn("same")}); err != nil || len(got) != want {
 			t.Errorf("%s cluster: got %v, %v; want %d successors", id, got, err, want)
 		}
 	}
+}
+
+// The state has the cluster "old" with the topics a and b. Each request is a verb, a resource and optionally an address.
+func TestHandover_ChildrenOfClusterResource(t *testing.T) {
+	const refresh = "read old/kafka, read old/a, read old/b, "
+	for name, c := range map[string]struct{ requests, want string }{
+		"only the old topic is targeted":     {"construct new/a, delete old/a", "refused"},
+		"only the old brokers are targeted":  {"construct new/kafka, delete old/kafka", "refused"},
+		"another cluster is not targeted":    {"construct old/kafka, construct other/a, delete old/a", "old/a"},
+		"another cluster has the same topic": {"construct other/a, check other/a 127.0.0.2, delete old/a", "old/a"},
+		"destroy with the program":           {"construct old/kafka, delete old/kafka", "old/kafka"},
+		"rename with a new address":          {"check new/kafka 127.0.0.2, create new/kafka, delete old/kafka", ""},
+		"rename that removes a topic":        {refresh + "check new/kafka, create new/kafka, check new/a, delete old/kafka", "old/b"},
+		"replacement that removes a topic":   {refresh + "read other/c, check old/kafka, create old/kafka, check old/a, delete old/kafka", "old/b"},
+		"replacement of only the brokers":    {refresh + "construct old/a, construct old/b, check old/kafka, create old/kafka, delete old/kafka", ""},
+		"deleteBeforeReplace":                {refresh + "check old/kafka, delete old/kafka", ""},
+	} {
+		env, got := &Env{}, []string{}
+		provider := withHandover(p.Provider{
+			Read: func(_ context.Context, req p.ReadRequest) (p.ReadResponse, error) {
+				return p.ReadResponse{ID: "id", Properties: req.Properties}, nil
+			},
+			Check: func(_ context.Context, req p.CheckRequest) (p.CheckResponse, error) {
+				return p.CheckResponse{Inputs: req.Inputs}, nil
+			},
+			Create: returning[p.CreateRequest, p.CreateResponse](nil),
+			Delete: func(_ context.Context, req p.DeleteRequest) error { got = append(got, req.Urn.Name()); return nil },
+		}, env)
+		for request := range strings.SplitSeq(c.requests, ", ") {
+			words := append(strings.Fields(request), "127.0.0.1")
+			switch urn, inputs := childAt(words[1], words[2]); words[0] {
+			case "construct":
+				env.clusters.Store(clusterResourceOf(urn), clusterResourceOf(urn))
+				env.constructed.add(urn, inputs)
+			case "read":
+				_, _ = provider.Read(t.Context(), p.ReadRequest{Urn: urn, Properties: inputs})
+			case "check":
+				_, _ = provider.Check(t.Context(), p.CheckRequest{Urn: urn, Inputs: inputs})
+			case "create":
+				_, _ = provider.Create(t.Context(), p.CreateRequest{Urn: urn, Properties: inputs})
+			case "delete":
+				if provider.Delete(t.Context(), p.DeleteRequest{Urn: urn, Properties: inputs}) != nil {
+					got = append(got, "refused")
+				}
+			}
+		}
+		if !slices.Equal(got, strings.Fields(c.want)) {
+			t.Errorf("%s: got the deletions %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+// childAt returns the brokers or a topic of a Cluster resource with one machine.
+func childAt(name, address string) (resource.URN, property.Map) {
+	const prefix = "urn:pulumi:test::weir::weir:index:Cluster$weir:index:"
+	inputs := property.NewMap(object{"brokers": list(property.New(object{"machine": text("m1"), "connection": property.New(object{"address": text(address)})}))})
+	if _, topic, _ := strings.Cut(name, "/"); topic != "kafka" {
+		return resource.URN(prefix + "Topic::" + name), inputs.Set("name", text(topic))
+	}
+	return resource.URN(prefix + "Kafka::" + name), inputs.Set("cluster", text("events"))
 }

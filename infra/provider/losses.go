@@ -56,10 +56,13 @@ func (e *Env) removedTopics(brokers p.CheckRequest) (all []string) {
 			states[name] = property.Map{}
 		}
 	}
-	parent := clusterResourceOf(brokers.Urn)
+	parents := map[string]bool{clusterResourceOf(brokers.Urn): true}
+	for urn := range e.storedFor(brokers.Urn, brokers.Inputs) { // the Cluster resource may have been renamed
+		parents[clusterResourceOf(urn)] = true
+	}
 	for urn, state := range e.stored.ofKind("Topic") {
-		name := textAt(state, "name")
-		if _, listed := states[name]; clusterResourceOf(urn) == parent && (listed || parent != "") {
+		name, parent := textAt(state, "name"), clusterResourceOf(urn)
+		if _, listed := states[name]; parents[parent] && (listed || parent != "") {
 			states[name] = state
 		}
 	}

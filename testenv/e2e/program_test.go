@@ -48,6 +48,16 @@ func testProgram_KeepsDeclaredObjects(t *testing.T) {
 			t.Error("the outputs have another password or CA than before the replacements")
 		}
 	})
+	step(t, "a rename with other edits", func(t *testing.T) {
+		s.Cluster["users"].(section)["guest"] = section{"read": []string{"swap"}}
+		s.run(t, 0, pulumiUp)
+		old := s.Resource
+		s.Resource, s.Cluster["users"] = "last", section{"shop": section{"read": []string{"other"}}}
+		wantAll(t, s.run(t, pulumiFailed, pulumiUp+" --target-dependents --target '**::"+old+"/swap'"), "resource last/swap declares the same name")
+		s.Cluster["topics"] = nil
+		wantAll(t, s.run(t, 0, "pulumi up --yes"), "removing topic swap deletes it")
+		wantNone(t, s.run(t, 0, "ops topic list && ops user list && ops acl list"), "swap", "guest", "undeclared")
+	})
 	step(t, "destroy with the program", func(t *testing.T) {
 		wantNone(t, s.run(t, 0, "pulumi destroy --yes --skip-preview --run-program"), "now manages it")
 	})
