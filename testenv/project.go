@@ -206,7 +206,9 @@ func (s Spec) foreign(kind, name string, labels map[string]string, all []contain
 		e.Reason = "belongs to a project that was previously in " + dir
 	}
 	e.Fix = "manage it from that project, or create a different stack here with `ops init NAME --containers 3`"
-	if len(all) > 0 {
+	if filepath.Dir(s.KeysDir) == s.Project { // a stack file's keys are below .weir, and ops cannot claim a program's machines
+		e.Fix = "copy that project's keys to " + s.KeysDir + ", or give the machines another stack and subnet"
+	} else if len(all) > 0 {
 		e.Fix += "; if that project is lost, claim the stack and its data with `ops up --claim`"
 	}
 	e.Fix += "; to delete the stack and its data, run: " + s.removalCommand(all)

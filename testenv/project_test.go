@@ -140,3 +140,11 @@ func TestCheckOwner_UnlabeledMachineBelongsToKeyHolder(t *testing.T) {
 		t.Errorf("a program that names no project: got %v, want no check", err)
 	}
 }
+
+func TestForeign_SuggestsNoOpsCommandToAProgram(t *testing.T) {
+	s := Spec{Stack: "shop", Project: "/shop", KeysDir: "/shop/keys"}
+	err := s.foreign("container", "vm1", map[string]string{labelProject: filepath.Join(t.TempDir(), "lost"), labelInode: "1:1"}, nil)
+	if text := err.Error(); strings.Contains(text, "`ops ") || !strings.Contains(text, "keys to /shop/keys") {
+		t.Errorf("got %q, want the advice to copy the keys", text)
+	}
+}

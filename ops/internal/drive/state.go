@@ -260,6 +260,9 @@ func (s *Stack) RestoreHint() string {
 	if _, err := os.Stat(file + ".bak"); err == nil {
 		restore = fmt.Sprintf("restore the previous version of the state with cp %s %s", remote.Quote(file+".bak"), remote.Quote(file))
 	}
+	if s.Project.HasOwnProgram() { // the state also holds that program's other resources
+		return restore
+	}
 	return restore + "; alternatively, discard the state with `ops down --forget --stack " + s.Name + "`, which leaves the machines unchanged, and rebuild it with `ops up`"
 }
 

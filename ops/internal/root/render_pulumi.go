@@ -20,6 +20,8 @@ func RenderForPulumi(text string, t hint.Target) string {
 	a := &app.App{Console: &ui.Console{}, Stack: t.Stack, ClusterName: t.Resource}
 	if t.Resource != "" {
 		text = strings.NewReplacer("the stack file", "the program", "`ops migrate rollback`", "kafka.mode: zookeeper and `ops up`").Replace(text)
+		// A replacement adopts the brokers without their state, and keeps the state of the program's other resources.
+		text = forgetAndUpdate.ReplaceAllLiteralString(text, pulumiCommand("up", t)+" --replace "+remote.Quote("**:Kafka::"+t.Resource+"/kafka"))
 	}
 	return hint.Render(slowFlag.ReplaceAllString(adminapi.Humanize(text), ""), func(c hint.Command) string {
 		// Only ops repair ignores edits, but it refuses a stack file that a custom program extends.
@@ -29,6 +31,9 @@ func RenderForPulumi(text string, t hint.Target) string {
 		return programPath() + " " + withTarget(a, c)
 	})
 }
+
+// forgetAndUpdate matches the advice to rebuild the state.
+var forgetAndUpdate = regexp.MustCompile("`ops down --forget`.*`ops up`")
 
 // slowFlag matches the flag that a timeout suggests before its variable. The Pulumi CLI has no such flag.
 var slowFlag = regexp.MustCompile(`pass --slow \S+ or `)

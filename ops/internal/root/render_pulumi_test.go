@@ -20,6 +20,7 @@ func TestRenderForPulumi(t *testing.T) {
 		{"events", hint.ForTopics("up --yes-delete-data", []string{"*"}), "WEIR_EXPIRE_RECORDS='*' " + up},
 		{"events", "`ops up --yes-delete-data`", up},
 		{"events", "`ops certificate --reissue`", "WEIR_CA_ROTATION=reissued " + up},
+		{"events", "rebuild it with `ops down --forget`, which changes no machine, and then `ops up`", "rebuild it with " + up + " --replace '**:Kafka::events/kafka'"},
 		{"events", "`ops topic list`", ops + " topic list --stack dev --cluster events"},
 		{"events", "`ops down --stack other`", ops + " down --stack other"},
 		{"events", "`ops repair`", ops + " repair --stack dev --cluster events"},

@@ -88,3 +88,18 @@ func TestRepair_IgnoresEdits(t *testing.T) {
 		t.Error(failureOf(s, nil))
 	}
 }
+
+func TestPreview_SuggestsNoRepairThatIsRefused(t *testing.T) {
+	const text = "run `ops repair --revert-topics`"
+	for actions, want := range map[string]string{"plain:1 heap": text, "plain:1 heap up@4": "run `ops up`"} {
+		mustPlay(t, actions).execute(t, func(ctx context.Context, r *run) error {
+			a := r.app()
+			a.Args, a.Console.ExpandCommands = []string{"preview"}, func(text string) string { return text }
+			err := execute(ctx, a)
+			if got := a.ExpandCommands(text); got != want {
+				t.Errorf("%s: got the hint %q and the error %v, want %q", actions, got, err, want)
+			}
+			return err
+		}, interruption{}, nil)
+	}
+}

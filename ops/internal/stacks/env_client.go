@@ -200,7 +200,7 @@ func clientUser(cluster inventory.Cluster, config stack.Config, name string) (in
 		return inventory.User{}, hint.Wrap(fmt.Errorf("user %s is declared but has not been created yet", name), "run `ops up`")
 	case at < 0:
 		return inventory.User{}, hint.Wrap(fmt.Errorf("user %s does not exist or belongs to a job", name),
-			"declare a user with `ops user add NAME`, then run `ops up`")
+			"declare it under users in your program, or in a stack file with `ops user add NAME`, then run `ops up`")
 	}
 	user := cluster.Users[at]
 	if user.Password && declared.Authentication == access.MTLS {

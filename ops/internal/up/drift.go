@@ -6,6 +6,7 @@ import (
 	"io"
 	"maps"
 	"path/filepath"
+	"regexp"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -55,6 +56,7 @@ inspected.`,
 
 // printDrift refreshes the resources and prints their drift.
 func (a commands) printDrift(ctx context.Context, s *drive.Stack, refresh func(context.Context, drive.Observer) ([]event.Resource, error), f app.Format) (drift.Report, error) {
+	a.avoidRefusedRepair(ctx, s)
 	resources, err := refresh(ctx, nil)
 	if err != nil {
 		return drift.Report{}, err
@@ -65,6 +67,16 @@ func (a commands) printDrift(ctx context.Context, s *drive.Stack, refresh func(c
 	}
 	return found, err
 }
+
+// avoidRefusedRepair makes the command's hints suggest an update instead of a repair, if an unfinished update would prevent that repair.
+func (a commands) avoidRefusedRepair(ctx context.Context, s *drive.Stack) {
+	partly, _ := s.PartlyApplied(ctx) // the engine reports an unreadable state
+	if expand := a.Console.ExpandCommands; expand != nil && (partly || a.LastUnfinished() != "") {
+		a.Console.ExpandCommands = func(text string) string { return expand(suggestedRepair.ReplaceAllString(text, "`ops up`")) }
+	}
+}
+
+var suggestedRepair = regexp.MustCompile("(`ops up` or )?`ops\\srepair[^`]*`( or `ops up`)?")
 
 // noteUnfinished prints a note if the last ops up did not finish. Its remaining changes were never applied, so
 // they do not appear as drift.

@@ -55,6 +55,7 @@ Use -o markdown to format the plan, including any error, as a GitHub or GitLab c
 			if run := a.RunInProgress(); run != "" {
 				a.Console.Warn(run + "; this plan may change until it finishes")
 			}
+			a.avoidRefusedRepair(c.Context(), s.Stack)
 			watch, preflight := a.beginPreflight(c.Context(), s, "would not start")
 			d, changes, err := a.previewWithDrain(c.Context(), s, scripts, watch)
 			err = errors.Join(preflight(changes, err), err)

@@ -35,7 +35,7 @@ func Write(w io.Writer, all []Binding, style table.Style) error {
 // WriteUsers writes users as a table.
 func WriteUsers(w io.Writer, all []User, style table.Style) error {
 	if len(all) == 0 {
-		_, err := fmt.Fprintln(w, "no users found; declare one under users in the stack file, or run `ops user add NAME`")
+		_, err := fmt.Fprintln(w, "no users found; declare one under users in your program, or in a stack file with `ops user add NAME`")
 		return err
 	}
 	t := table.Table{Style: style}
