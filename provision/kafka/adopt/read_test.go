@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"os/user"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -79,7 +80,7 @@ func TestDataScript_WithRealShell(t *testing.T) {
 	if !m.Data[root.HomeDir].Home {
 		t.Errorf("%s is not known to be a home: %+v", root.HomeDir, m.Data[root.HomeDir])
 	}
-	if m.Names["localhost"] != "127.0.0.1" && m.Names["localhost"] != "::1" || len(m.Names) != 1 {
+	if found := strings.Fields(m.Names["localhost"]); !slices.Contains(found, "127.0.0.1") && !slices.Contains(found, "::1") || len(m.Names) != 1 {
 		t.Errorf("names are %v", m.Names)
 	}
 }
