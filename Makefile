@@ -28,9 +28,10 @@ GOTEST = $(LINT) gotestsum --format-hide-empty-pkg --jsonfile-timing-events bin/
 # The check target runs go vet. Omitting debug symbols halves the link time.
 QUICK := -vet=off -ldflags '-s -w'
 # Run two packages per CPU, because many tests spend their time waiting.
-TEST   = $(GOTEST) -- $(QUICK) -timeout 20m -p $$((2 * $$(getconf _NPROCESSORS_ONLN)))
+TEST   = $(LESS_GC) $(GOTEST) -- $(QUICK) -timeout 20m -p $$((2 * $$(getconf _NPROCESSORS_ONLN)))
 # Less frequent garbage collection saves the compiler a tenth of its CPU time.
-BUILD  = GOGC=400 GOMEMLIMIT=1GiB go build -ldflags '-s -w$(LDFLAGS_VERSION)'
+LESS_GC := GOGC=400 GOMEMLIMIT=1GiB
+BUILD  = $(LESS_GC) go build -ldflags '-s -w$(LDFLAGS_VERSION)'
 # Identical build settings let programs, linters and tests share Go's build cache. With -trimpath, separate clones
 # share it too. The compiler would spend another tenth of its time on DWARF data, which the linker then discards.
 export CGO_ENABLED := 0
