@@ -39,7 +39,6 @@ import (
 	"weir/ops/internal/stacks/validate"
 	"weir/ops/internal/topics/config"
 	"weir/ops/internal/topics/group"
-	"weir/ops/internal/topics/reassign"
 	"weir/ops/internal/topics/topic"
 	"weir/ops/internal/ui"
 	"weir/ops/internal/up/drift"
@@ -47,6 +46,7 @@ import (
 	"weir/provision/connect/mirror"
 	"weir/provision/inventory"
 	"weir/provision/kafka/data/transaction"
+	"weir/provision/kafka/procedure/reassign"
 	"weir/provision/preflight"
 	"weir/testenv/golden"
 )

@@ -16,8 +16,10 @@ import (
 	"weir/infra/provider"
 	"weir/infra/stack"
 	"weir/ops/internal/drive"
+	"weir/ops/internal/inspect"
 	"weir/ops/internal/root"
 	"weir/ops/internal/subnet"
+	"weir/ops/internal/topics/traffic"
 	"weir/provision/workstation/programs"
 )
 
@@ -25,7 +27,7 @@ func main() {
 	switch filepath.Base(os.Args[0]) {
 	case programs.Provider:
 		debug.SetGCPercent(400) // the provider is short-lived and has a small live heap
-		if err := provider.Run(context.Background(), root.RenderForPulumi); err != nil {
+		if err := provider.Run(context.Background(), root.RenderForPulumi, inspect.VerifyForPulumi, traffic.Measure); err != nil {
 			fmt.Fprintln(os.Stderr, programs.Provider+":", err)
 			os.Exit(1)
 		}

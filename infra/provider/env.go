@@ -12,6 +12,7 @@ import (
 	"weir/provision/fleet"
 	"weir/provision/kafka/client/adminpool"
 	"weir/provision/kafka/data/expiry"
+	"weir/provision/kafka/procedure/reassign"
 	"weir/provision/message/hint"
 	"weir/provision/release"
 	"weir/provision/remote"
@@ -28,6 +29,8 @@ type Env struct {
 	Runs *Runs
 	// Render rewrites the commands in a message for the Pulumi CLI. It is nil if ops runs the engine.
 	Render func(string, hint.Target) string
+	// Verify runs the checks of ops verify. It is nil if ops runs the engine, because ops then runs them, and the preflight checks, itself.
+	Verify Verifier
 	Options
 
 	// declared holds the inputs that the engine has checked, and stored the states that it has refreshed or handed over.
@@ -39,6 +42,8 @@ type Env struct {
 	// siblings is nil if this process serves all of the engine's providers.
 	siblings *siblings.Member[claimQuery, []claim]
 
+	update           updateState
+	moves            moveQueue
 	admins           adminpool.Cache
 	containers       containers
 	newPartitions    partitionLimit
@@ -74,10 +79,8 @@ type Options struct {
 	KeepData bool
 	// SkipUnreachable skips unreachable machines with a warning during a removal, instead of failing.
 	SkipUnreachable bool
-	// DeferReassignment indicates that ops will change topic replication factors after this run.
-	DeferReassignment bool
-	// AssumeDrained lists brokers that a preview treats as empty, because up drains them before it plans.
-	AssumeDrained []int32
+	// Sampler measures the traffic for kafka.balanceTraffic. ops supplies it, because it shares the code with the exporter.
+	Sampler reassign.Sampler
 	consent.Consent
 	// Repair is nil unless the run is a repair.
 	Repair *Repair

@@ -15,6 +15,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 
 	"weir/infra/weir"
+	"weir/provision/component/catalog"
 	"weir/provision/fleet"
 	"weir/provision/remote"
 )
@@ -98,7 +99,7 @@ func TestHandover_CoversEveryResourceType(t *testing.T) {
 		t.Fatal(err)
 	}
 	for token, r := range spec.Resources {
-		if r.IsComponent {
+		if r.IsComponent || catalog.IsPhase(token) { // neither manages an object
 			continue
 		}
 		kind, inputs := strings.TrimPrefix(token, "weir:index:"), typeSpec{Properties: r.InputProperties, Required: r.RequiredInputs}

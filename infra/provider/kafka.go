@@ -160,6 +160,11 @@ type KafkaArgs struct {
 	// The min.insync.replicas that each topic will have. Before the first restart, a higher topic-level value is lowered to it, so
 	// that the topic stays writable. Changing it causes no update.
 	TopicMinInsyncReplicas map[string]int `pulumi:"topicMinInsyncReplicas,optional"`
+	// Whether removed brokers are drained, and a Rebalance resource moves replicas to new ones: always, never, or ask, which
+	// requires $WEIR_DRAIN or $WEIR_REBALANCE. Defaults to ask. Changing it causes no update.
+	Balance *string `pulumi:"balance,optional"`
+	// Whether those moves even out traffic too. Changing it causes no update.
+	BalanceTraffic *bool `pulumi:"balanceTraffic,optional"`
 	// Adds TLS listeners for clients and for inter-broker traffic. If unset, TLS is disabled.
 	TLS *KafkaTLS `pulumi:"tls,optional"`
 	// Computed: the cluster's CA, which signs the brokers' certificates.
@@ -330,7 +335,7 @@ func (k *KafkaArgs) change(ctx context.Context, env *Env) policy.Change {
 	return policy.Change{
 		Declaration: k.declaration(), NoReceipt: !valueOr(k.Receipt, true), Stack: recorder.From(ctx).Stack(), Clients: env.clients(), Machines: env.machines(),
 		Consent: policy.Consent{
-			AssumeDrained: env.AssumeDrained, AcceptDataLoss: env.AcceptDataLoss, ConfirmIrreversible: consent.Covers(env.Finalize, k.Cluster),
+			AcceptDataLoss: env.AcceptDataLoss, ConfirmIrreversible: consent.Covers(env.Finalize, k.Cluster),
 			RaiseLevels: value(k.RaiseLevels) && env.Repair == nil, ForceClosePorts: consent.Covers(env.DisconnectClients, k.Cluster), ExpireRecords: env.ExpireRecords,
 		},
 		Warn: func(text string) { recorder.Warn(ctx, text) }, OnEvent: recorder.StepReporter(ctx),
@@ -340,6 +345,7 @@ func (k *KafkaArgs) change(ctx context.Context, env *Env) policy.Change {
 func (e *Env) guardBrokers(ctx context.Context, k *KafkaArgs, previous []*KafkaArgs, departures departure.List) (lifecycle.Guarded, error) {
 	change := k.change(ctx, e)
 	change.Previous, change.Departures = kafkaDeclarations(previous), departures
+	change.PlannedDrain, _ = ctx.Value(plannedDrainKey{}).([]int32)
 	change.Planned, change.KeepRetention = &e.plannedRetention, e.Repair != nil
 	change.TopicMinISR = maps.Clone(k.TopicMinInsyncReplicas)
 	maps.DeleteFunc(change.TopicMinISR, func(name string, _ int) bool { return e.Repair.keepsTopic(name) })
@@ -353,22 +359,23 @@ func (e *Env) guardBrokers(ctx context.Context, k *KafkaArgs, previous []*KafkaA
 
 const topicMinISRKey = "topicMinInsyncReplicas"
 
-// ignoreTopicMinISR excludes topicMinInsyncReplicas from diffs, because editing a topic must not need healthy brokers.
-func ignoreTopicMinISR(provider p.Provider) p.Provider {
-	const key = topicMinISRKey
+// ignorePassiveInputs excludes the inputs from diffs that only affect how a change is made. Editing them must not need healthy brokers.
+func ignorePassiveInputs(provider p.Provider) p.Provider {
+	keys := []string{topicMinISRKey, "balance", "balanceTraffic"}
 	read, diff := provider.Read, provider.Diff
 	provider.Read = func(ctx context.Context, req p.ReadRequest) (p.ReadResponse, error) {
 		res, err := read(ctx, req)
 		// Read takes the inputs from the outputs, which are only as new as the last update of the brokers.
-		if listed, ok := req.Inputs.GetOk(key); ok {
-			res.Inputs = res.Inputs.Set(key, listed)
-		} else {
-			res.Inputs = res.Inputs.Delete(key)
+		res.Inputs = res.Inputs.Delete(keys...)
+		for _, key := range keys {
+			if given, ok := req.Inputs.GetOk(key); ok {
+				res.Inputs = res.Inputs.Set(key, given)
+			}
 		}
 		return res, err
 	}
 	provider.Diff = func(ctx context.Context, req p.DiffRequest) (p.DiffResponse, error) {
-		req.State, req.OldInputs, req.Inputs = req.State.Delete(key), req.OldInputs.Delete(key), req.Inputs.Delete(key)
+		req.State, req.OldInputs, req.Inputs = req.State.Delete(keys...), req.OldInputs.Delete(keys...), req.Inputs.Delete(keys...)
 		return diff(ctx, req)
 	}
 	return provider

@@ -30,6 +30,7 @@ import (
 
 	"weir/infra/provider/internal/siblings"
 	"weir/provision/fleet"
+	"weir/provision/kafka/procedure/reassign"
 	"weir/provision/machine/journal"
 	"weir/provision/message/hint"
 	"weir/provision/release"
@@ -63,7 +64,8 @@ func New(env *Env) (p.Provider, error) {
 		provider = ignoreLogins(provider) // each operator has other SSH keys
 	}
 	provider = withEqualInputsSkipped(provider) // infer's Diff is slow
-	provider = ignoreTopicMinISR(provider)      // editing a topic must not update the brokers
+	provider = ignorePassiveInputs(provider)    // editing a topic must not update the brokers
+	provider = withPhases(provider, env)        // whether a phase runs depends on the other resources
 	if env.Render != nil {
 		provider = withRemovalWarnings(provider, env)  // the CLI shows no plan
 		provider = withDeferredChanges(provider, env)  // the CLI may not refresh
@@ -124,9 +126,9 @@ func open(o Options, render func(string, hint.Target) string) (p.Provider, *Env,
 	return withTimeoutFactor(provider, max(o.TimeoutFactor, 1)), env, err
 }
 
-// Run serves the provider to the engine that started this process, until the engine stops it or exits. render
-// becomes [Env.Render].
-func Run(ctx context.Context, render func(string, hint.Target) string) error {
+// Run serves the provider to the engine that started this process, until the engine stops it or exits. The
+// functions become the fields of [Env] with those names.
+func Run(ctx context.Context, render func(string, hint.Target) string, verify Verifier, sampler reassign.Sampler) error {
 	slow, err := timeout.Parse(os.Getenv(timeout.Variable))
 	if err != nil {
 		return fmt.Errorf("%s: %w", timeout.Variable, err)
@@ -135,11 +137,12 @@ func Run(ctx context.Context, render func(string, hint.Target) string) error {
 	if err != nil {
 		return err
 	}
-	provider, env, err := open(Options{TimeoutFactor: slow, Consent: given}, render)
+	provider, env, err := open(Options{TimeoutFactor: slow, Consent: given, Sampler: sampler}, render)
 	if err != nil {
 		return err
 	}
 	defer env.Close()
+	env.Verify = verify
 	env.siblings, err = siblings.Join(os.Getppid(), func(q claimQuery) []claim { return env.claims(timeout.With(ctx, max(slow, 1)), q) })
 	if err != nil {
 		return hint.Wrap(err, "set TMPDIR to a writable local directory")

@@ -184,10 +184,10 @@ func TestTopicPreview_ListsClusterSteps(t *testing.T) {
 		t.Errorf("create: got %q, want %q", got, want)
 	}
 	unknown := topic(2, 3, object{}).Set("name", text("other")) // not in the state, but exists in the cluster with one partition
-	if _, err := s.Create(p.CreateRequest{Urn: urn("Topic"), Properties: unknown, DryRun: true}); err == nil || !strings.Contains(err.Error(), "replication factor 1, but the stack file specifies 3") {
-		t.Errorf("a topic that is there: got %v, want what an up would refuse", err)
+	if _, err := s.Create(p.CreateRequest{Urn: urn("Topic"), Properties: unknown, DryRun: true}); err != nil {
+		t.Fatal(err)
 	}
-	if got, want := steps(), []string{"change topic other (increase to 2 partitions)"}; !slices.Equal(got, want) {
+	if got, want := steps(), []string{"change topic other (increase to 2 partitions)", "change replicas other (replication factor 1 to 3, by a throttled reassignment)"}; !slices.Equal(got, want) {
 		t.Errorf("a topic that is there: got %q, want %q", got, want)
 	}
 	update := func(want property.Map) error {
@@ -206,7 +206,7 @@ func TestTopicPreview_ListsClusterSteps(t *testing.T) {
 	if err := update(topic(3, 3, object{"cleanup.policy": text("compact")})); err != nil || readPlans(t, file)["Topic it"].Note != "" {
 		t.Errorf("as many partitions: error %v, and the note %q, want none", err, readPlans(t, file)["Topic it"].Note)
 	}
-	if err := update(topic(3, 2, object{})); err == nil || !strings.Contains(err.Error(), "replication factor 3, but the stack file specifies 2") {
+	if err := update(topic(2, 3, object{})); err == nil || !strings.Contains(err.Error(), "3 partitions, but the stack file specifies 2") {
 		t.Errorf("what is refused: got %v, want the refusal before anything is touched", err)
 	}
 	if readPlans(t, file)["Topic it"].Unknown == "" {

@@ -28,6 +28,7 @@ func descriptors() []descriptor {
 	return []descriptor{
 		{kind: "Machine", build: inferFrom(func(env *Env) *Machine { return &Machine{env} })},
 		{kind: "Instances", build: inferFrom(func(env *Env) *Instances { return &Instances{env} })},
+		{kind: "Preflight", build: inferFrom(func(env *Env) *Preflight { return &Preflight{env} })},
 		{kind: "Host", build: inferFrom(newHost)},
 		{kind: "ZooKeeper", build: inferFrom(newZooKeeper)},
 		{kind: "Kafka", build: inferFrom(newKafka)},
@@ -41,6 +42,8 @@ func descriptors() []descriptor {
 		{kind: "Connectors", build: inferFrom(func(env *Env) *Connectors { return &Connectors{env} }), singleInstance: true},
 		{kind: "Metrics", build: inferFrom(newMetrics)},
 		{kind: "Monitoring", build: inferFrom(newMonitoring)},
+		{kind: "Rebalance", build: inferFrom(func(env *Env) *Rebalance { return &Rebalance{env} })},
+		{kind: "Verification", build: inferFrom(func(env *Env) *Verification { return &Verification{env} })},
 	}
 }
 

@@ -49,11 +49,9 @@ type TopicArgs struct {
 	Name string `pulumi:"name" provider:"replaceOnChanges"`
 	// The number of partitions. It can be increased but not decreased.
 	Partitions int `pulumi:"partitions"`
-	// The replication factor. `ops up` changes it with a throttled reassignment; a plain Pulumi update rejects
-	// the change.
+	// The replication factor. Editing it starts a throttled reassignment. `pulumi up` rejects any other difference from the topic's.
 	ReplicationFactor int `pulumi:"replicationFactor"`
-	// Whether an existing topic with another replication factor causes a warning instead of an error in a plain Pulumi
-	// update.
+	// Whether an existing topic with another replication factor causes a warning instead of a reassignment or an error.
 	KeepReplicationFactor *bool `pulumi:"keepReplicationFactor,optional"`
 	// The topic-level config overrides. Overrides that are not listed are reset to their defaults.
 	Config map[string]string `pulumi:"config,optional"`
@@ -72,6 +70,8 @@ type TopicState struct {
 	// The settings that were last applied to the topic. They are stored separately because a refresh replaces
 	// the inputs with the observed values.
 	Applied *TopicShape `pulumi:"applied,optional"`
+	// Whether the reassignment for the last change of the replication factor is unfinished.
+	Reassigning *bool `pulumi:"reassigning,optional"`
 }
 
 // TopicShape holds the properties of a topic that can be changed outside of weir.
@@ -144,27 +144,41 @@ func (t Topic) Create(ctx context.Context, req infer.CreateRequest[TopicArgs]) (
 	if req.DryRun {
 		return res, t.previewCreation(ctx, req.Inputs)
 	}
-	return res, t.ensure(ctx, req.Inputs, t.declared(ctx, req.Inputs), true)
+	declared := t.declared(ctx, req.Inputs)
+	err := t.ensure(ctx, req.Inputs, declared, true)
+	if err == nil && declared.Reassigns {
+		err = t.reassign(ctx, &res.Output)
+	}
+	return res, err
 }
 
-// Update increases the partition count and changes the topic's configs.
+// Update increases the partition count, and changes the topic's configs and replication factor.
 func (t Topic) Update(ctx context.Context, req infer.UpdateRequest[TopicArgs, TopicState]) (infer.UpdateResponse[TopicState], error) {
 	res := infer.UpdateResponse[TopicState]{Output: req.Inputs.applied()}
 	declared := t.declared(ctx, req.Inputs)
 	declared.Applied = new(cmp.Or(req.State.Applied, req.State.shape()).topic(req.Inputs.Name))
 	declared.RequireConfirmation = declared.RequireConfirmation || value(req.State.RequireConfirmation) // one edit cannot also lift the protection
+	if declared.Applied.ReplicationFactor != declared.ReplicationFactor || value(req.State.Reassigning) {
+		declared.Reassigns = t.mayReassign(req.Inputs)
+	}
 	if req.DryRun {
 		return res, t.previewChange(ctx, req.Inputs, declared, req.State.TopicArgs)
 	}
-	return res, t.ensure(ctx, req.Inputs, declared, req.Inputs.Partitions != req.State.Partitions)
+	err := t.ensure(ctx, req.Inputs, declared, req.Inputs.Partitions != req.State.Partitions)
+	if err == nil && declared.Reassigns {
+		err = t.reassign(ctx, &res.Output)
+	} else if declared.Reassigns { // the next update must still recognize the edit
+		res.Output.Applied.ReplicationFactor, res.Output.Reassigning = int(declared.Applied.ReplicationFactor), req.State.Reassigning
+	}
+	return res, err
 }
 
-// declared converts the inputs. ops reassigns a topic only if the Kafka version supports that.
+// declared converts the inputs. Only ops reassigns a topic without an edit, because its plan shows that step.
 func (t Topic) declared(ctx context.Context, a TopicArgs) topics.Topic {
 	return topics.Topic{
 		Topic: a.topic(), KeepsFactor: value(a.KeepReplicationFactor), RequireConfirmation: value(a.RequireConfirmation), ExpireRecords: t.env.ExpireRecords,
-		ReassignsLater: t.env.DeferReassignment && kafka.VersionOrDefault(valueOr(a.KafkaVersion, kafka.DefaultVersion)).Features.Has(kafka.ReplicaMoves),
-		Report:         recorder.StepReporter(ctx), Warn: func(text string) { recorder.Warn(ctx, text) },
+		Reassigns: t.env.Render == nil && t.mayReassign(a),
+		Report:    recorder.StepReporter(ctx), Warn: func(text string) { recorder.Warn(ctx, text) },
 	}
 }
 
@@ -200,7 +214,7 @@ func (t Topic) ensure(ctx context.Context, a TopicArgs, declared topics.Topic, g
 // Read describes the topic. If no broker is reachable, it keeps the last known state.
 func (t Topic) Read(ctx context.Context, req infer.ReadRequest[TopicArgs, TopicState]) (infer.ReadResponse[TopicArgs, TopicState], error) {
 	a := req.Inputs
-	state := TopicState{Applied: req.State.Applied}
+	state := TopicState{Applied: req.State.Applied, Reassigning: req.State.Reassigning}
 	if state.Applied == nil {
 		state.Applied = a.shape()
 	}
@@ -234,7 +248,10 @@ func (t Topic) Read(ctx context.Context, req infer.ReadRequest[TopicArgs, TopicS
 	}
 	t.planRemoval(ctx, a)
 	state.TopicArgs = a
-	return infer.ReadResponse[TopicArgs, TopicState]{ID: req.ID, Inputs: a, State: state}, nil
+	if err = nil; value(state.Reassigning) { // Kafka reports the new factor before all partitions have it
+		err = lifecycle.UnfinishedError("the change of the replication factor is unfinished")
+	}
+	return infer.ReadResponse[TopicArgs, TopicState]{ID: req.ID, Inputs: a, State: state}, err
 }
 
 // observedConfig returns the observed configs in their declared spelling, and preserves the distinction between
@@ -328,6 +345,9 @@ func (t Topic) previewChange(ctx context.Context, want TopicArgs, declared topic
 	}
 	if len(c.Refused) > 0 {
 		plan.Unknown = "the declared change cannot be applied to this topic; see the error for details"
+	}
+	if len(c.Later) > 0 && current.Unreachable == nil {
+		t.previewReassignment(ctx, want, current, &c.Later[0])
 	}
 	planCluster(ctx, plan, current.Unreachable, append(c.Steps, c.Later...)...)
 	if len(c.Refused) > 0 {

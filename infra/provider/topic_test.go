@@ -1,7 +1,10 @@
 package provider
 
 import (
+	"bytes"
 	"context"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -16,6 +19,7 @@ import (
 	"weir/provision/fleet"
 	"weir/provision/kafka/data/expiry"
 	"weir/provision/kafka/kafkatest"
+	"weir/provision/message/hint"
 	"weir/provision/remote"
 	"weir/provision/workstation/consent"
 )
@@ -94,13 +98,24 @@ func serveEnv(ctx context.Context, t *testing.T, env *Env) integration.Server {
 	return server
 }
 
-func TestTopicUpdate_KeepsReplicationFactorOnRequest(t *testing.T) {
+func TestTopicUpdate_PulumiReassignsOnlyAfterAnEdit(t *testing.T) {
 	current := topicAt(mockCreateTopics(t, sarama.ErrNoError))
-	for _, keep := range []bool{false, true} {
-		grown := current.Set("replicationFactor", property.New(3.0)).Set("keepReplicationFactor", property.New(keep))
-		_, err := serveUntil(t.Context(), t).Update(p.UpdateRequest{ID: "t", Urn: urn("Topic"), State: current, Inputs: grown, DryRun: true})
-		if (err == nil) != keep {
-			t.Errorf("keepReplicationFactor %t: got %v", keep, err)
+	for name, c := range map[string]struct {
+		applied              float64
+		keep, moves, refused bool
+	}{
+		"edit":                  {applied: 1, moves: true},
+		"keepReplicationFactor": {applied: 1, keep: true},
+		"manual change":         {applied: 3, refused: true},
+	} {
+		plans := filepath.Join(t.TempDir(), "plans")
+		env := &Env{Fleet: &fleet.Fleet{Pool: remote.NewPool()}, Runs: &Runs{Plans: plans}, Render: func(text string, _ hint.Target) string { return text }}
+		defer env.Close()
+		state := current.Set("applied", property.New(object{"partitions": current.Get("partitions"), "replicationFactor": property.New(c.applied)}))
+		grown := current.Set("replicationFactor", property.New(3.0)).Set("keepReplicationFactor", property.New(c.keep))
+		_, err := serveEnv(t.Context(), t, env).Update(p.UpdateRequest{ID: "t", Urn: urn("Topic"), State: state, Inputs: grown, DryRun: true})
+		if plan, _ := os.ReadFile(plans); (err != nil) != c.refused || bytes.Contains(plan, []byte("throttled reassignment")) != c.moves {
+			t.Errorf("%s: got %v and the plan %s, want %+v", name, err, plan, c)
 		}
 	}
 }

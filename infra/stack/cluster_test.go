@@ -144,7 +144,7 @@ func TestCluster_DeclaresSameResourcesAsStackFile(t *testing.T) {
 				t.Fatalf("the resource declares %q, and the stack file %q", a, b)
 			}
 			for key, inputs := range want {
-				if strings.HasPrefix(key, "weir:index:Topic weir-connect-") { // the only difference: a Cluster reassigns no partitions
+				if strings.HasPrefix(key, "weir:index:Topic weir-connect-") { // the only difference; see KeepImpliedFactor
 					inputs = inputs.Set("keepReplicationFactor", property.New(true))
 				}
 				if !property.New(got[key]).Equals(property.New(inputs), property.EqualRelaxComputed) {

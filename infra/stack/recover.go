@@ -40,7 +40,7 @@ type Recovered struct {
 // there are problems, no config is recovered.
 //
 // Settings that leave no trace on a machine cannot be recovered: java.install, os.skipChecks, adopt,
-// deleteData, include, topicRules, requireConfirmation, kafka.receipt, kafka.balance, kafka.balanceTraffic, kafka.maxConcurrentRestarts, kafka.rebuildThrottle,
+// deleteData, include, topicRules, requireConfirmation, verify, kafka.receipt, kafka.balance, kafka.balanceTraffic, kafka.maxConcurrentRestarts, kafka.rebuildThrottle,
 // kafka.minHealthySeconds, the restart hooks, kafka.raiseLevels and kafka.release.
 func Recover(all []Remains, lost []Machine) (Recovered, problem.List) {
 	found, problems := recovery.Recover(all, lost)

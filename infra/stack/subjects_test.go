@@ -125,7 +125,9 @@ func rendered(t *testing.T, root, cluster string) map[string]property.Map {
 		if err != nil || len(res.Failures) > 0 {
 			t.Fatalf("%s: %v %v", token, res.Failures, err)
 		}
-		all[token] = res.Inputs.Get("machines").AsMap()
+		if machines := res.Inputs.Get("machines"); machines.IsMap() { // a phase has none
+			all[token] = machines.AsMap()
+		}
 	}
 	return all
 }

@@ -90,6 +90,8 @@ type clusterArgs struct {
 	Topics []ClusterTopic `pulumi:"topics"`
 	// Maps each username to its permissions in a secured cluster. weir generates a password for each user unless the secret `password.NAME` is set.
 	Users map[string]ClusterUser `pulumi:"users"`
+	// Makes `pulumi up` stop at a failed preflight check, and end every change with the checks of `ops verify`. It then fails if they fail or a change was deferred. See [Verify an update](docs/pulumi.md#verify-an-update).
+	Verify *bool `pulumi:"verify"`
 	// Configures the ZooKeeper ensemble. If omitted, the cluster has no ensemble.
 	Zookeeper *ClusterZooKeeper `pulumi:"zookeeper"`
 }
@@ -136,6 +138,8 @@ type ClusterArgs struct {
 	Topics ClusterTopicArrayInput
 	// Maps each username to its permissions in a secured cluster. weir generates a password for each user unless the secret `password.NAME` is set.
 	Users ClusterUserMapInput
+	// Makes `pulumi up` stop at a failed preflight check, and end every change with the checks of `ops verify`. It then fails if they fail or a change was deferred. See [Verify an update](docs/pulumi.md#verify-an-update).
+	Verify pulumi.BoolPtrInput
 	// Configures the ZooKeeper ensemble. If omitted, the cluster has no ensemble.
 	Zookeeper ClusterZooKeeperPtrInput
 }

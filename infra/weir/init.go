@@ -43,6 +43,10 @@ func (m *module) Construct(ctx *pulumi.Context, name, typ, urn string) (r pulumi
 		r = &Metrics{}
 	case "weir:index:Monitoring":
 		r = &Monitoring{}
+	case "weir:index:Preflight":
+		r = &Preflight{}
+	case "weir:index:Rebalance":
+		r = &Rebalance{}
 	case "weir:index:Spark":
 		r = &Spark{}
 	case "weir:index:SparkJob":
@@ -51,6 +55,8 @@ func (m *module) Construct(ctx *pulumi.Context, name, typ, urn string) (r pulumi
 		r = &Topic{}
 	case "weir:index:User":
 		r = &User{}
+	case "weir:index:Verification":
+		r = &Verification{}
 	case "weir:index:ZooKeeper":
 		r = &ZooKeeper{}
 	default:

@@ -22,6 +22,10 @@ type Kafka struct {
 	AfterRestart pulumi.StringPtrOutput `pulumi:"afterRestart"`
 	// Computed: the cluster's CA, which signs the brokers' certificates.
 	Authority CertificatePtrOutput `pulumi:"authority"`
+	// Whether removed brokers are drained, and a Rebalance resource moves replicas to new ones: always, never, or ask, which requires $WEIR_DRAIN or $WEIR_REBALANCE. Defaults to ask. Changing it causes no update.
+	Balance pulumi.StringPtrOutput `pulumi:"balance"`
+	// Whether those moves even out traffic too. Changing it causes no update.
+	BalanceTraffic pulumi.BoolPtrOutput `pulumi:"balanceTraffic"`
 	// The arguments from before an unfinished change, which some machines may still reflect.
 	Before pulumi.MapArrayOutput `pulumi:"before"`
 	// A shell command that runs in the project directory before each broker restarts. The update stops if it fails.
@@ -195,6 +199,10 @@ type kafkaArgs struct {
 	AfterRestart *string `pulumi:"afterRestart"`
 	// Computed: the cluster's CA, which signs the brokers' certificates.
 	Authority *Certificate `pulumi:"authority"`
+	// Whether removed brokers are drained, and a Rebalance resource moves replicas to new ones: always, never, or ask, which requires $WEIR_DRAIN or $WEIR_REBALANCE. Defaults to ask. Changing it causes no update.
+	Balance *string `pulumi:"balance"`
+	// Whether those moves even out traffic too. Changing it causes no update.
+	BalanceTraffic *bool `pulumi:"balanceTraffic"`
 	// A shell command that runs in the project directory before each broker restarts. The update stops if it fails.
 	BeforeRestart *string `pulumi:"beforeRestart"`
 	// The bind address: 0.0.0.0 or :: to listen on all interfaces. By default, each broker binds to its own address.
@@ -303,6 +311,10 @@ type KafkaArgs struct {
 	AfterRestart pulumi.StringPtrInput
 	// Computed: the cluster's CA, which signs the brokers' certificates.
 	Authority CertificatePtrInput
+	// Whether removed brokers are drained, and a Rebalance resource moves replicas to new ones: always, never, or ask, which requires $WEIR_DRAIN or $WEIR_REBALANCE. Defaults to ask. Changing it causes no update.
+	Balance pulumi.StringPtrInput
+	// Whether those moves even out traffic too. Changing it causes no update.
+	BalanceTraffic pulumi.BoolPtrInput
 	// A shell command that runs in the project directory before each broker restarts. The update stops if it fails.
 	BeforeRestart pulumi.StringPtrInput
 	// The bind address: 0.0.0.0 or :: to listen on all interfaces. By default, each broker binds to its own address.
@@ -453,6 +465,16 @@ func (o KafkaOutput) AfterRestart() pulumi.StringPtrOutput {
 // Computed: the cluster's CA, which signs the brokers' certificates.
 func (o KafkaOutput) Authority() CertificatePtrOutput {
 	return o.ApplyT(func(v *Kafka) CertificatePtrOutput { return v.Authority }).(CertificatePtrOutput)
+}
+
+// Whether removed brokers are drained, and a Rebalance resource moves replicas to new ones: always, never, or ask, which requires $WEIR_DRAIN or $WEIR_REBALANCE. Defaults to ask. Changing it causes no update.
+func (o KafkaOutput) Balance() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.Balance }).(pulumi.StringPtrOutput)
+}
+
+// Whether those moves even out traffic too. Changing it causes no update.
+func (o KafkaOutput) BalanceTraffic() pulumi.BoolPtrOutput {
+	return o.ApplyT(func(v *Kafka) pulumi.BoolPtrOutput { return v.BalanceTraffic }).(pulumi.BoolPtrOutput)
 }
 
 // The arguments from before an unfinished change, which some machines may still reflect.

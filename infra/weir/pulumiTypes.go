@@ -2451,9 +2451,9 @@ type ClusterKafka struct {
 	Adopt *bool `pulumi:"adopt"`
 	// A shell command that runs on the workstation once each restarted broker is back. The run stops if it fails.
 	AfterRestart *string `pulumi:"afterRestart"`
-	// Controls whether `ops up` reassigns partitions onto new brokers and away from brokers that are being removed: `ask`, which prompts first, `always` or `never`. Defaults to `ask`.
+	// Controls whether an update reassigns partitions onto new brokers and away from brokers that are being removed: `ask`, which requires a confirmation, `always` or `never`. Defaults to `ask`.
 	Balance *string `pulumi:"balance"`
-	// Makes the reassignments of `ops up` even out traffic too, as `ops balance` does. Otherwise, they spread the leaders by count. See [Rebalance the cluster](docs/topics.md#rebalance-the-cluster).
+	// Makes the reassignments of an update even out traffic too, as `ops balance` does. Otherwise, they spread the leaders by count. See [Rebalance the cluster](docs/topics.md#rebalance-the-cluster).
 	BalanceTraffic *bool `pulumi:"balanceTraffic"`
 	// A shell command that runs on the workstation before each broker restarts. The run stops if it fails. See [Hooks](docs/changes.md#hooks).
 	BeforeRestart *string `pulumi:"beforeRestart"`
@@ -2552,9 +2552,9 @@ type ClusterKafkaArgs struct {
 	Adopt pulumi.BoolPtrInput `pulumi:"adopt"`
 	// A shell command that runs on the workstation once each restarted broker is back. The run stops if it fails.
 	AfterRestart pulumi.StringPtrInput `pulumi:"afterRestart"`
-	// Controls whether `ops up` reassigns partitions onto new brokers and away from brokers that are being removed: `ask`, which prompts first, `always` or `never`. Defaults to `ask`.
+	// Controls whether an update reassigns partitions onto new brokers and away from brokers that are being removed: `ask`, which requires a confirmation, `always` or `never`. Defaults to `ask`.
 	Balance pulumi.StringPtrInput `pulumi:"balance"`
-	// Makes the reassignments of `ops up` even out traffic too, as `ops balance` does. Otherwise, they spread the leaders by count. See [Rebalance the cluster](docs/topics.md#rebalance-the-cluster).
+	// Makes the reassignments of an update even out traffic too, as `ops balance` does. Otherwise, they spread the leaders by count. See [Rebalance the cluster](docs/topics.md#rebalance-the-cluster).
 	BalanceTraffic pulumi.BoolPtrInput `pulumi:"balanceTraffic"`
 	// A shell command that runs on the workstation before each broker restarts. The run stops if it fails. See [Hooks](docs/changes.md#hooks).
 	BeforeRestart pulumi.StringPtrInput `pulumi:"beforeRestart"`
@@ -2724,12 +2724,12 @@ func (o ClusterKafkaOutput) AfterRestart() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterKafka) *string { return v.AfterRestart }).(pulumi.StringPtrOutput)
 }
 
-// Controls whether `ops up` reassigns partitions onto new brokers and away from brokers that are being removed: `ask`, which prompts first, `always` or `never`. Defaults to `ask`.
+// Controls whether an update reassigns partitions onto new brokers and away from brokers that are being removed: `ask`, which requires a confirmation, `always` or `never`. Defaults to `ask`.
 func (o ClusterKafkaOutput) Balance() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterKafka) *string { return v.Balance }).(pulumi.StringPtrOutput)
 }
 
-// Makes the reassignments of `ops up` even out traffic too, as `ops balance` does. Otherwise, they spread the leaders by count. See [Rebalance the cluster](docs/topics.md#rebalance-the-cluster).
+// Makes the reassignments of an update even out traffic too, as `ops balance` does. Otherwise, they spread the leaders by count. See [Rebalance the cluster](docs/topics.md#rebalance-the-cluster).
 func (o ClusterKafkaOutput) BalanceTraffic() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v ClusterKafka) *bool { return v.BalanceTraffic }).(pulumi.BoolPtrOutput)
 }
@@ -2973,7 +2973,7 @@ func (o ClusterKafkaPtrOutput) AfterRestart() pulumi.StringPtrOutput {
 	}).(pulumi.StringPtrOutput)
 }
 
-// Controls whether `ops up` reassigns partitions onto new brokers and away from brokers that are being removed: `ask`, which prompts first, `always` or `never`. Defaults to `ask`.
+// Controls whether an update reassigns partitions onto new brokers and away from brokers that are being removed: `ask`, which requires a confirmation, `always` or `never`. Defaults to `ask`.
 func (o ClusterKafkaPtrOutput) Balance() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *ClusterKafka) *string {
 		if v == nil {
@@ -2983,7 +2983,7 @@ func (o ClusterKafkaPtrOutput) Balance() pulumi.StringPtrOutput {
 	}).(pulumi.StringPtrOutput)
 }
 
-// Makes the reassignments of `ops up` even out traffic too, as `ops balance` does. Otherwise, they spread the leaders by count. See [Rebalance the cluster](docs/topics.md#rebalance-the-cluster).
+// Makes the reassignments of an update even out traffic too, as `ops balance` does. Otherwise, they spread the leaders by count. See [Rebalance the cluster](docs/topics.md#rebalance-the-cluster).
 func (o ClusterKafkaPtrOutput) BalanceTraffic() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *ClusterKafka) *bool {
 		if v == nil {
@@ -10521,6 +10521,121 @@ func (o PluginArrayOutput) Index(i pulumi.IntInput) PluginOutput {
 	}).(PluginOutput)
 }
 
+type PreflightHost struct {
+	// The SSH connection settings for the machine.
+	Connection Connection `pulumi:"connection"`
+	// The name of the machine.
+	Machine string `pulumi:"machine"`
+	// The requirements of the machine's services, in an internal format.
+	Requirements string `pulumi:"requirements"`
+}
+
+// PreflightHostInput is an input type that accepts PreflightHostArgs and PreflightHostOutput values.
+// You can construct a concrete instance of `PreflightHostInput` via:
+//
+//	PreflightHostArgs{...}
+type PreflightHostInput interface {
+	pulumi.Input
+
+	ToPreflightHostOutput() PreflightHostOutput
+	ToPreflightHostOutputWithContext(context.Context) PreflightHostOutput
+}
+
+type PreflightHostArgs struct {
+	// The SSH connection settings for the machine.
+	Connection ConnectionInput `pulumi:"connection"`
+	// The name of the machine.
+	Machine pulumi.StringInput `pulumi:"machine"`
+	// The requirements of the machine's services, in an internal format.
+	Requirements pulumi.StringInput `pulumi:"requirements"`
+}
+
+func (PreflightHostArgs) ElementType() reflect.Type {
+	return reflect.TypeOf((*PreflightHost)(nil)).Elem()
+}
+
+func (i PreflightHostArgs) ToPreflightHostOutput() PreflightHostOutput {
+	return i.ToPreflightHostOutputWithContext(context.Background())
+}
+
+func (i PreflightHostArgs) ToPreflightHostOutputWithContext(ctx context.Context) PreflightHostOutput {
+	return pulumi.ToOutputWithContext(ctx, i).(PreflightHostOutput)
+}
+
+// PreflightHostArrayInput is an input type that accepts PreflightHostArray and PreflightHostArrayOutput values.
+// You can construct a concrete instance of `PreflightHostArrayInput` via:
+//
+//	PreflightHostArray{ PreflightHostArgs{...} }
+type PreflightHostArrayInput interface {
+	pulumi.Input
+
+	ToPreflightHostArrayOutput() PreflightHostArrayOutput
+	ToPreflightHostArrayOutputWithContext(context.Context) PreflightHostArrayOutput
+}
+
+type PreflightHostArray []PreflightHostInput
+
+func (PreflightHostArray) ElementType() reflect.Type {
+	return reflect.TypeOf((*[]PreflightHost)(nil)).Elem()
+}
+
+func (i PreflightHostArray) ToPreflightHostArrayOutput() PreflightHostArrayOutput {
+	return i.ToPreflightHostArrayOutputWithContext(context.Background())
+}
+
+func (i PreflightHostArray) ToPreflightHostArrayOutputWithContext(ctx context.Context) PreflightHostArrayOutput {
+	return pulumi.ToOutputWithContext(ctx, i).(PreflightHostArrayOutput)
+}
+
+type PreflightHostOutput struct{ *pulumi.OutputState }
+
+func (PreflightHostOutput) ElementType() reflect.Type {
+	return reflect.TypeOf((*PreflightHost)(nil)).Elem()
+}
+
+func (o PreflightHostOutput) ToPreflightHostOutput() PreflightHostOutput {
+	return o
+}
+
+func (o PreflightHostOutput) ToPreflightHostOutputWithContext(ctx context.Context) PreflightHostOutput {
+	return o
+}
+
+// The SSH connection settings for the machine.
+func (o PreflightHostOutput) Connection() ConnectionOutput {
+	return o.ApplyT(func(v PreflightHost) Connection { return v.Connection }).(ConnectionOutput)
+}
+
+// The name of the machine.
+func (o PreflightHostOutput) Machine() pulumi.StringOutput {
+	return o.ApplyT(func(v PreflightHost) string { return v.Machine }).(pulumi.StringOutput)
+}
+
+// The requirements of the machine's services, in an internal format.
+func (o PreflightHostOutput) Requirements() pulumi.StringOutput {
+	return o.ApplyT(func(v PreflightHost) string { return v.Requirements }).(pulumi.StringOutput)
+}
+
+type PreflightHostArrayOutput struct{ *pulumi.OutputState }
+
+func (PreflightHostArrayOutput) ElementType() reflect.Type {
+	return reflect.TypeOf((*[]PreflightHost)(nil)).Elem()
+}
+
+func (o PreflightHostArrayOutput) ToPreflightHostArrayOutput() PreflightHostArrayOutput {
+	return o
+}
+
+func (o PreflightHostArrayOutput) ToPreflightHostArrayOutputWithContext(ctx context.Context) PreflightHostArrayOutput {
+	return o
+}
+
+func (o PreflightHostArrayOutput) Index(i pulumi.IntInput) PreflightHostOutput {
+	return pulumi.All(o, i).ApplyT(func(vs []interface{}) PreflightHost {
+		return vs[0].([]PreflightHost)[vs[1].(int)]
+	}).(PreflightHostOutput)
+}
+
 type Release struct {
 	// The HTTPS URL or local path of an Apache Kafka distribution archive, to install instead of the pinned jars.
 	Archive *string `pulumi:"archive"`
@@ -12134,6 +12249,8 @@ func init() {
 	pulumi.RegisterInputType(reflect.TypeOf((*MirrorSourceInput)(nil)).Elem(), MirrorSourceArgs{})
 	pulumi.RegisterInputType(reflect.TypeOf((*PluginInput)(nil)).Elem(), PluginArgs{})
 	pulumi.RegisterInputType(reflect.TypeOf((*PluginArrayInput)(nil)).Elem(), PluginArray{})
+	pulumi.RegisterInputType(reflect.TypeOf((*PreflightHostInput)(nil)).Elem(), PreflightHostArgs{})
+	pulumi.RegisterInputType(reflect.TypeOf((*PreflightHostArrayInput)(nil)).Elem(), PreflightHostArray{})
 	pulumi.RegisterInputType(reflect.TypeOf((*ReleaseInput)(nil)).Elem(), ReleaseArgs{})
 	pulumi.RegisterInputType(reflect.TypeOf((*ReleasePtrInput)(nil)).Elem(), ReleaseArgs{})
 	pulumi.RegisterInputType(reflect.TypeOf((*RetiredInput)(nil)).Elem(), RetiredArgs{})
@@ -12259,6 +12376,8 @@ func init() {
 	pulumi.RegisterOutputType(MirrorSourceOutput{})
 	pulumi.RegisterOutputType(PluginOutput{})
 	pulumi.RegisterOutputType(PluginArrayOutput{})
+	pulumi.RegisterOutputType(PreflightHostOutput{})
+	pulumi.RegisterOutputType(PreflightHostArrayOutput{})
 	pulumi.RegisterOutputType(ReleaseOutput{})
 	pulumi.RegisterOutputType(ReleasePtrOutput{})
 	pulumi.RegisterOutputType(RetiredOutput{})

@@ -32,7 +32,7 @@ type Topic struct {
 	Drift DifferenceArrayMapOutput `pulumi:"drift"`
 	// The Kafka version. Defaults to 3.9.2.
 	KafkaVersion pulumi.StringPtrOutput `pulumi:"kafkaVersion"`
-	// Whether an existing topic with another replication factor causes a warning instead of an error in a plain Pulumi update.
+	// Whether an existing topic with another replication factor causes a warning instead of a reassignment or an error.
 	KeepReplicationFactor pulumi.BoolPtrOutput `pulumi:"keepReplicationFactor"`
 	// The machines that were removed while unreachable. Their services could disrupt the cluster, so the next update that can reach them uninstalls the component.
 	Lost LostMachineArrayOutput `pulumi:"lost"`
@@ -40,7 +40,9 @@ type Topic struct {
 	Name pulumi.StringOutput `pulumi:"name"`
 	// The number of partitions. It can be increased but not decreased.
 	Partitions pulumi.IntOutput `pulumi:"partitions"`
-	// The replication factor. `ops up` changes it with a throttled reassignment; a plain Pulumi update rejects the change.
+	// Whether the reassignment for the last change of the replication factor is unfinished.
+	Reassigning pulumi.BoolPtrOutput `pulumi:"reassigning"`
+	// The replication factor. Editing it starts a throttled reassignment. `pulumi up` rejects any other difference from the topic's.
 	ReplicationFactor pulumi.IntOutput `pulumi:"replicationFactor"`
 	// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic.
 	RequireConfirmation pulumi.BoolPtrOutput `pulumi:"requireConfirmation"`
@@ -120,13 +122,13 @@ type topicArgs struct {
 	DeleteData *bool `pulumi:"deleteData"`
 	// The Kafka version. Defaults to 3.9.2.
 	KafkaVersion *string `pulumi:"kafkaVersion"`
-	// Whether an existing topic with another replication factor causes a warning instead of an error in a plain Pulumi update.
+	// Whether an existing topic with another replication factor causes a warning instead of a reassignment or an error.
 	KeepReplicationFactor *bool `pulumi:"keepReplicationFactor"`
 	// The name of the topic. Changing it creates a new topic; the old topic and its messages are kept unless deleteData was already set.
 	Name string `pulumi:"name"`
 	// The number of partitions. It can be increased but not decreased.
 	Partitions int `pulumi:"partitions"`
-	// The replication factor. `ops up` changes it with a throttled reassignment; a plain Pulumi update rejects the change.
+	// The replication factor. Editing it starts a throttled reassignment. `pulumi up` rejects any other difference from the topic's.
 	ReplicationFactor int `pulumi:"replicationFactor"`
 	// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic.
 	RequireConfirmation *bool `pulumi:"requireConfirmation"`
@@ -148,13 +150,13 @@ type TopicArgs struct {
 	DeleteData pulumi.BoolPtrInput
 	// The Kafka version. Defaults to 3.9.2.
 	KafkaVersion pulumi.StringPtrInput
-	// Whether an existing topic with another replication factor causes a warning instead of an error in a plain Pulumi update.
+	// Whether an existing topic with another replication factor causes a warning instead of a reassignment or an error.
 	KeepReplicationFactor pulumi.BoolPtrInput
 	// The name of the topic. Changing it creates a new topic; the old topic and its messages are kept unless deleteData was already set.
 	Name pulumi.StringInput
 	// The number of partitions. It can be increased but not decreased.
 	Partitions pulumi.IntInput
-	// The replication factor. `ops up` changes it with a throttled reassignment; a plain Pulumi update rejects the change.
+	// The replication factor. Editing it starts a throttled reassignment. `pulumi up` rejects any other difference from the topic's.
 	ReplicationFactor pulumi.IntInput
 	// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic.
 	RequireConfirmation pulumi.BoolPtrInput
@@ -241,7 +243,7 @@ func (o TopicOutput) KafkaVersion() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Topic) pulumi.StringPtrOutput { return v.KafkaVersion }).(pulumi.StringPtrOutput)
 }
 
-// Whether an existing topic with another replication factor causes a warning instead of an error in a plain Pulumi update.
+// Whether an existing topic with another replication factor causes a warning instead of a reassignment or an error.
 func (o TopicOutput) KeepReplicationFactor() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *Topic) pulumi.BoolPtrOutput { return v.KeepReplicationFactor }).(pulumi.BoolPtrOutput)
 }
@@ -261,7 +263,12 @@ func (o TopicOutput) Partitions() pulumi.IntOutput {
 	return o.ApplyT(func(v *Topic) pulumi.IntOutput { return v.Partitions }).(pulumi.IntOutput)
 }
 
-// The replication factor. `ops up` changes it with a throttled reassignment; a plain Pulumi update rejects the change.
+// Whether the reassignment for the last change of the replication factor is unfinished.
+func (o TopicOutput) Reassigning() pulumi.BoolPtrOutput {
+	return o.ApplyT(func(v *Topic) pulumi.BoolPtrOutput { return v.Reassigning }).(pulumi.BoolPtrOutput)
+}
+
+// The replication factor. Editing it starts a throttled reassignment. `pulumi up` rejects any other difference from the topic's.
 func (o TopicOutput) ReplicationFactor() pulumi.IntOutput {
 	return o.ApplyT(func(v *Topic) pulumi.IntOutput { return v.ReplicationFactor }).(pulumi.IntOutput)
 }

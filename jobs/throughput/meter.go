@@ -22,9 +22,6 @@ func (r Rate) Plus(other Rate) Rate {
 	return Rate{r.WriteBytes + other.WriteBytes, r.ReadBytes + other.ReadBytes}
 }
 
-// Total returns the bytes per second that clients write and read.
-func (r Rate) Total() float64 { return r.WriteBytes + r.ReadBytes }
-
 // Log is an observation of a partition's log on its leader.
 type Log struct {
 	At     time.Time

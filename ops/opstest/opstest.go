@@ -8,7 +8,7 @@ import (
 	"weir/ops/internal/inspect/runs"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/machines/rollcmd"
-	"weir/ops/internal/topics/reassign"
+	"weir/provision/kafka/procedure/reassign"
 )
 
 // The documents that these commands print with --output json.

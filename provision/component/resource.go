@@ -15,6 +15,8 @@ type Resource struct {
 	// Stateful is true if the resource's servers hold the cluster's data, so that a plan warns before it
 	// reinstalls all of them.
 	Stateful bool
+	// Phase is true if the resource is a phase of the update and manages no object. ops omits it from plans and counts.
+	Phase bool
 	// Placement returns the resource's machines from its inputs in a saved state. If some inputs cannot be
 	// decoded, it returns an error and the machines that it found. It is nil if the resource is not resumable.
 	Placement func(inputs json.RawMessage) ([]Placement, error)
@@ -45,6 +47,8 @@ const (
 	Clients
 	// Observers installs the services that watch all others.
 	Observers
+	// Completion follows all other changes, except for removals.
+	Completion
 )
 
 // Node is a machine in a resource's saved inputs. Its container flag is never encrypted, so it can be read from

@@ -10,6 +10,7 @@ func Descriptor() component.Descriptor {
 		Resources: []component.Resource{
 			{Kind: "Machine", Stage: component.Machines},
 			{Kind: "Instances", Stage: component.Machines},
+			{Kind: "Preflight", Stage: component.Machines, Phase: true},
 			{Kind: "Host", Stage: component.Machines, Resumable: true, Placement: component.FromInputs(placement)},
 		},
 	}

@@ -20,6 +20,8 @@ func Descriptor() component.Descriptor {
 			},
 			{Kind: "Topic", Stage: component.Topics},
 			{Kind: "User", Stage: component.Topics},
+			{Kind: "Rebalance", Stage: component.Completion, Phase: true},
+			{Kind: "Verification", Stage: component.Completion, Phase: true},
 		},
 	}
 }

@@ -29,6 +29,24 @@ type Subject struct {
 	Endpoints inventory.Endpoints
 }
 
+// Requirements returns the subject without its host and without the parts of its states that no check reads. The result has no
+// secrets, and can be encoded as JSON.
+func Requirements(s Subject) Subject {
+	s.Host, s.States = remote.Host{}, slices.Clone(s.States)
+	for i, st := range s.States {
+		st.Requires.Directives = slices.Compact(slices.Sorted(slices.Values(directivesOf(st))))
+		st.Files, st.Users, st.Precheck, st.Services, st.Releases = nil, nil, nil, slices.Clone(st.Services), slices.Clone(st.Releases)
+		for j := range st.Services {
+			st.Services[j].Watches, st.Services[j].Trial, st.Services[j].RestartChecks = nil, nil, nil
+		}
+		for j := range st.Releases {
+			st.Releases[j].Tools = nil
+		}
+		s.States[i] = st
+	}
+	return s
+}
+
 // combinedState merges the states of all components into one for package machine to observe.
 func (s Subject) combinedState() machine.State {
 	all := machine.State{Cluster: s.States[0].Cluster, Component: host.Component}

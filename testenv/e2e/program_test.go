@@ -115,6 +115,8 @@ func testProgram_HintsWorkAfterFaults(t *testing.T) {
 	kept := s.fill(t, "logs")[0]
 	step(t, "a reassignment", func(t *testing.T) {
 		logs["replicationFactor"] = 3
+		wantAll(t, s.run(t, 0, "pulumi up --yes"), "from replication factor 2 to 3, by a throttled reassignment that copies", "moved 1 of 1 partition")
+		s.run(t, 0, "ops topic reassign logs --replication-factor 2 --allow-declared --yes") // only an edit starts a move
 		s.run(t, 0, suggested(t, s.run(t, pulumiFailed, "pulumi preview"), "ops topic reassign")+" --yes")
 	})
 	step(t, "a deferred change is reported and retried", func(t *testing.T) {

@@ -415,7 +415,7 @@ func (c reassignCluster) previewsDrain(t *testing.T) {
 	if err := c.write(c.stack, strings.Replace(config, ", k-4: 4}", "}\n      balance: always", 1)); err != nil {
 		t.Fatal(err)
 	}
-	wantAll(t, c.run(t, 0, "preview -o markdown"), "brokers to drain before any other change: 4", "leaving-0", "reduced rack fault tolerance", "k-4")
+	wantAll(t, c.run(t, 0, "preview -o markdown"), "brokers to drain before their removal: 4", "leaving-0", "reduced rack fault tolerance", "k-4")
 	wantAll(t, c.run(t, 0, "up --yes --no-verify"), "reduced rack fault tolerance")
 	wantNoReplicaOn(t, c.admin(t), 4, "leaving")
 }

@@ -19,7 +19,9 @@ func TestAll_DeclaresEveryResourceTypeOnce(t *testing.T) {
 	}
 	want = append(want, "Job") // the backups are jobs too
 	for _, r := range shared.Resources() {
-		want = append(want, r.Kind)
+		if !r.Phase { // the program declares those
+			want = append(want, r.Kind)
+		}
 	}
 	slices.Sort(got)
 	slices.Sort(want)

@@ -87,9 +87,12 @@ func Subjects(c config.Config, root string) ([]preflight.Subject, error) {
 }
 
 // Declarations returns the functions that declare the config's resources. They are in the order of the resource
-// types, so that each resource is declared after its dependencies.
-func Declarations(c config.Config) []declare.Func {
+// types, so that each resource is declared after its dependencies. more adds the types that belong to no component.
+func Declarations(c config.Config, more map[string]declare.Func) []declare.Func {
 	byKind := map[string][]declare.Func{}
+	for kind, f := range more {
+		byKind[kind] = []declare.Func{f}
+	}
 	for _, comp := range Configured(c) {
 		for kind, f := range comp.Resources() {
 			byKind[kind] = append(byKind[kind], f)

@@ -82,6 +82,9 @@ type Config struct {
 	// RequireConfirmation makes every change that [expires records](../data.md#changes-that-expire-records) require
 	// `--yes-delete-data`, and makes `ops up` require `--yes` without a terminal. `ops init` and `ops adopt` set it.
 	RequireConfirmation bool `yaml:"requireConfirmation" json:",omitempty"`
+	// Verify makes `pulumi up` stop at a failed preflight check, and end every change with the checks of `ops verify`. It then fails if they
+	// fail or a change was deferred. See [Verify an update](../pulumi.md#verify-an-update).
+	Verify bool `yaml:"verify" json:",omitempty"`
 
 	// Included holds the files that Include lists. Topics, Users and Connect already contain their entries.
 	Included []IncludedFile `yaml:"-" json:"-"`
@@ -391,10 +394,10 @@ type Kafka struct {
 	// Receipt makes every change that restarts brokers produce numbered canary records to a dedicated topic and
 	// count them at the end. See [Receipts](../changes.md#receipts). Defaults to `true`.
 	Receipt *bool `yaml:"receipt" json:",omitempty"`
-	// Balance controls whether `ops up` reassigns partitions onto new brokers and away from brokers that are
-	// being removed: `ask`, which prompts first, `always` or `never`. Defaults to `ask`.
+	// Balance controls whether an update reassigns partitions onto new brokers and away from brokers that are
+	// being removed: `ask`, which requires a confirmation, `always` or `never`. Defaults to `ask`.
 	Balance string `yaml:"balance" json:",omitempty"`
-	// BalanceTraffic makes the reassignments of `ops up` even out traffic too, as `ops balance` does. Otherwise, they
+	// BalanceTraffic makes the reassignments of an update even out traffic too, as `ops balance` does. Otherwise, they
 	// spread the leaders by count. See [Rebalance the cluster](../topics.md#rebalance-the-cluster).
 	BalanceTraffic bool `yaml:"balanceTraffic" json:",omitempty"`
 	// RaiseLevels finalizes upgrades automatically: the next `ops up` after an upgrade raises the feature

@@ -43,8 +43,8 @@ func (d *Declaration) TopicBrokerRefs(replicationFactor int) weir.BrokerRefArray
 }
 
 // KeepImpliedFactor returns the input keepReplicationFactor for a topic that weir adds to the declared ones. Its
-// replication factor follows the number of brokers, and a Cluster resource, which reassigns no partitions, could
-// otherwise not grow.
+// replication factor follows the number of brokers, and a Cluster resource that an earlier version
+// of weir has grown still has the old one.
 func (d *Declaration) KeepImpliedFactor() pulumi.BoolPtrInput { return OptionalBool(d.Parent != nil) }
 
 // bootstrapMachines returns at most limit of the machines, in their order, from as many racks as possible. It prefers

@@ -6,8 +6,10 @@ import (
 	"slices"
 
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
+	"github.com/pulumi/pulumi/sdk/v3/go/pulumi/internals"
 
 	"weir/infra/internal/config"
+	"weir/infra/internal/unknown"
 	"weir/infra/weir"
 	"weir/provision/inventory"
 )
@@ -39,6 +41,8 @@ type Declaration struct {
 	Names    map[pulumi.Resource]string
 	// OutputDependencies holds the URNs that the stack output waits for. Each resolves once its resource is up to date.
 	OutputDependencies []any
+	// Phases holds the URNs of the resources that are phases of the update.
+	Phases []any
 	// Outputs holds the stack outputs by name. A Cluster resource does not export them.
 	Outputs map[string]pulumi.Output
 }
@@ -97,4 +101,17 @@ func (d *Declaration) options(depends []pulumi.Resource) []pulumi.ResourceOption
 		return []pulumi.ResourceOption{pulumi.DependsOn(depends)}
 	}
 	return []pulumi.ResourceOption{pulumi.DependsOn(slices.Concat(depends, d.Parent.Dependencies)), pulumi.Parent(d.Parent.Resource)}
+}
+
+// After returns a string input that resolves once the other outputs have. It orders resources without recording a dependency,
+// which would make --target and `pulumi state delete` refuse a topic because of a phase that follows it. The result is not secret.
+func (d *Declaration) After(text any, others ...any) pulumi.StringOutput {
+	all := pulumi.All(append([]any{text}, others...)...)
+	return pulumi.String("").ToStringOutput().ApplyT(func(string) (string, error) {
+		result, err := internals.UnsafeAwaitOutput(d.Context.Context(), all)
+		if err != nil || !result.Known {
+			return unknown.Placeholder(0), err
+		}
+		return result.Value.([]any)[0].(string), nil
+	}).(pulumi.StringOutput)
 }

@@ -45,7 +45,7 @@ func Run(ctx *pulumi.Context, root, state string, without []string, warn bool) (
 
 // Declare declares the resources of a cluster, whether it comes from the stack file or from a Cluster resource.
 func Declare(d *declare.Declaration) (*Resources, error) {
-	for _, step := range append(catalog.Declarations(d.Config), output) {
+	for _, step := range catalog.Declarations(d.Config, phases()) {
 		if err := step(d); err != nil {
 			return nil, err
 		}
@@ -99,7 +99,7 @@ func resources(d *declare.Declaration) *Resources {
 // output adds the output with the description of the cluster and its connection settings, for ops and other
 // programs. It resolves only after every resource is up to date. If one fails, the engine keeps the previous
 // output, which still describes the actual cluster.
-func output(d *declare.Declaration) error {
+func output(d *declare.Declaration) {
 	secured := d.Cluster.Kafka != nil && d.Cluster.Kafka.TLS != nil
 	if secured {
 		d.OutputDependencies = append(d.OutputDependencies, d.Brokers.Trust, d.Brokers.Security)
@@ -120,5 +120,4 @@ func output(d *declare.Declaration) error {
 		described = pulumi.ToSecret(described)
 	}
 	d.Outputs[Output] = described
-	return nil
 }

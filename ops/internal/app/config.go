@@ -16,6 +16,7 @@ import (
 	"weir/infra/stack"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/topics/traffic"
 	"weir/provision/message/hint"
 	"weir/provision/remote"
 	"weir/provision/remote/timeout"
@@ -61,7 +62,7 @@ func (a *App) Engine(p drive.Project) (*drive.Stack, error) {
 	}
 	s.Resolver, s.Operate = cmp.Or(a.Resolver, s.Resolver), a.Operate
 	slow, err := timeout.Parse(a.TimeoutFactor)
-	return s.With(func(o *drive.Options) { o.TimeoutFactor = slow }), err
+	return s.With(func(o *drive.Options) { o.TimeoutFactor, o.Sampler = slow, traffic.Measure }), err
 }
 
 // asPlanned wraps program so that it fails if the stack file was edited between the plan and the update. The

@@ -11,9 +11,9 @@ import (
 	"weir/ops/internal/exit"
 	"weir/ops/internal/machines/rollcmd/record"
 	"weir/ops/internal/opsconn"
-	"weir/ops/internal/topics/reassign"
 	"weir/provision/inventory"
 	"weir/provision/kafka/procedure"
+	"weir/provision/kafka/procedure/reassign"
 	"weir/provision/kafka/procedure/recovery"
 	"weir/provision/kafka/security/certificate"
 	"weir/provision/machine/unit"
@@ -37,7 +37,7 @@ func (a *App) RecordedFacts(c inventory.Cluster) procedure.Facts {
 	}
 	saved := p.State(a.Stack)
 	logs := p.Runs(a.Stack)
-	f.Draining = reassign.ReadRecord(filepath.Dir(string(logs))).Drained()
+	f.Draining = reassign.LocalRecord(filepath.Dir(string(logs))).Drained()
 	f.Update = saved.Attempt(a.LastUnfinished() == "up")
 	if f.Update != nil && (a.RunInProgress(reassignCommands...) != "" || UnfinishedCommand(logs) == "down") {
 		f.Update = nil
@@ -123,13 +123,31 @@ func (a *App) UnfinishedWith(ctx context.Context, s *opsconn.Session, query func
 	resume, roll := make(chan string, 1), make(chan string, 1)
 	go func() { roll <- a.interruptedRoll(ctx, s) }()
 	go func() { resume <- interruptedRecovery(ctx, s) }()
+	moves := make(chan reassign.Record, 1)
+	go func() { moves <- a.MoveRecord(ctx, s) }()
 	f := a.RecordedFacts(s.Cluster)
 	query(&f)
-	f.Roll = <-roll
+	f.Roll, f.Draining = <-roll, (<-moves).Drained()
 	if command := <-resume; command != "" && a.RunInProgress(reassignCommands...) == "" {
 		f.Recovery = command
 	}
 	return procedure.Observe(f)
+}
+
+// MoveRecord returns the record of a running or interrupted reassignment.
+func (a *App) MoveRecord(ctx context.Context, s *opsconn.Session) reassign.Record {
+	ctx, cancel := timeout.Limit(ctx, checkpointTimeout)
+	defer cancel()
+	return a.ForMoves(s).ReadRecord(ctx)
+}
+
+// ForMoves is like [opsconn.Session.ForMoves], with the stack's local files.
+func (a *App) ForMoves(s *opsconn.Session) *reassign.Session {
+	var dir string
+	if logs, _, err := a.RunLogs(); err == nil {
+		dir = filepath.Dir(string(logs))
+	}
+	return s.ForMoves(dir)
 }
 
 // interruptedRecovery returns the command that resumes a quorum recovery, or "".

@@ -78,7 +78,8 @@ func Write(a *app.App, p drive.Project, name string, d Draft, force bool) error 
 	}
 	_, builtin := Builtin(name)
 	disposable := builtin && d.Containers > 0
-	d.requireConfirmation = !disposable && d.Recovered == nil // a recovered stack may have scripts that predate the key
+	d.verify = d.Recovered == nil // a recovered stack may have scripts that predate these keys
+	d.requireConfirmation = d.verify && !disposable
 	switch {
 	case d.Containers == 0:
 		d.diskReserve = "1g" // a segment of the default size, which is the most that ops disk free copies at a time

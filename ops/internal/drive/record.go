@@ -9,14 +9,15 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/common/apitype"
 
 	"weir/ops/internal/drive/event"
+	"weir/provision/component/catalog"
 	"weir/provision/message/hint"
 )
 
 // ToChange reports whether an event announces an actual or planned change to a resource other than the stack
-// itself.
+// itself or a phase of its update.
 func ToChange(e events.EngineEvent) bool {
 	return e.ResourcePreEvent != nil && e.ResourcePreEvent.Metadata.Type != "pulumi:pulumi:Stack" &&
-		event.Changes{e.ResourcePreEvent.Metadata.Op: 1}.Any()
+		event.Changes{e.ResourcePreEvent.Metadata.Op: 1}.Any() && !catalog.IsPhase(e.ResourcePreEvent.Metadata.Type)
 }
 
 // record collects the events of an operation.
@@ -30,20 +31,26 @@ type record struct {
 	begun bool
 	// stepped is true once the provider has reported a completed step of such a change.
 	stepped bool
+	// phases holds the operation on each phase of the update, which does not count as a change.
+	phases []apitype.OpType
 }
 
 func (r *record) add(e events.EngineEvent) {
 	switch {
 	case e.ResourcePreEvent != nil && e.ResourcePreEvent.Metadata.Type == "pulumi:pulumi:Stack":
 		r.stack = e.ResourcePreEvent.Metadata.Op
+	case e.ResourcePreEvent != nil && catalog.IsPhase(e.ResourcePreEvent.Metadata.Type):
+		r.phases = append(r.phases, e.ResourcePreEvent.Metadata.Op)
 	case ToChange(e):
 		r.begun = true
 	case e.DiagnosticEvent != nil && strings.HasPrefix(e.DiagnosticEvent.Severity, "info") && !e.DiagnosticEvent.Ephemeral:
 		r.stepped = r.stepped || r.begun
 	case e.SummaryEvent != nil:
 		r.changes = e.SummaryEvent.ResourceChanges
-		if r.changes[r.stack] > 0 {
-			r.changes[r.stack]--
+		for _, op := range append(r.phases, r.stack) {
+			if r.changes[op] > 0 {
+				r.changes[op]--
+			}
 		}
 	case e.DiagnosticEvent != nil && e.DiagnosticEvent.Severity == "error":
 		r.errors = append(r.errors, paragraphs(cause(event.PlainText(e.DiagnosticEvent.Message))))

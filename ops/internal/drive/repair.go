@@ -53,7 +53,7 @@ func (s *Stack) markRepair(ctx context.Context) error {
 }
 
 // PartlyApplied reports whether an update other than a repair has begun since the last successful one, so that the cluster
-// can have a part of another configuration. An update that only deferred the changes of some machines was successful.
+// can have a part of another configuration. An update that only deferred the changes of some machines, or failed its checks, was successful.
 func (s *Stack) PartlyApplied(ctx context.Context) (bool, error) {
 	saved := s.State()
 	repair := saved.RepairStarted()
@@ -62,7 +62,7 @@ func (s *Stack) PartlyApplied(ctx context.Context) (bool, error) {
 	}
 	// An update that fails between two resources leaves a trace only in the history.
 	updates, err := s.history(ctx, maxHistory)
-	if i := slices.IndexFunc(updates, statestore.Change.Succeeded); i >= 0 {
+	if i := slices.IndexFunc(updates, func(u statestore.Change) bool { return u.Succeeded() || u.Started.Before(saved.VerificationFailed()) }); i >= 0 {
 		updates = updates[:i]
 	}
 	if len(updates) == 0 {

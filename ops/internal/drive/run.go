@@ -55,7 +55,7 @@ var ErrOutdated = errors.New("another run changed the stack after the plan was c
 
 // forUp returns a copy of the stack with the options for Up and Plan.
 func (s *Stack) forUp() *Stack {
-	return s.keepingData().With(func(o *Options) { o.SkipUnreachable, o.DeferReassignment = true, true })
+	return s.keepingData().With(func(o *Options) { o.SkipUnreachable = true })
 }
 
 // Plan previews the changes that Up would make. It returns an error for any machine that Up would refuse to

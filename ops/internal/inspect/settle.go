@@ -14,8 +14,10 @@ import (
 	"weir/ops/internal/inspect/verify"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/ops/internal/opsconn"
+	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/remote/timeout"
 )
 
@@ -38,7 +40,27 @@ func SettleTimeout(c inventory.Cluster) time.Duration {
 // failed checks until they pass or wait has elapsed. A cluster whose servers are still starting, or whose checks did not
 // complete, always gets its [SettleTimeout].
 func VerifySettled(ctx context.Context, a *app.App, cluster inventory.Cluster, wait time.Duration) (report.Report, error) {
-	session, err := opsconn.Open(ctx, cluster, a.Connection())
+	found, err := settle(ctx, cluster, a.Connection(), wait, a.Console.Note)
+	if err == nil {
+		_, err = commands{a}.report(found, "table")
+	}
+	return found, err
+}
+
+// VerifyForPulumi is like [VerifySettled] after a change, for the provider.
+func VerifyForPulumi(ctx context.Context, cluster inventory.Cluster, logins map[string]adminapi.Login, note func(string)) (string, bool, error) {
+	options := opsconn.Options{Logins: func(context.Context) (map[string]adminapi.Login, error) { return logins, nil }}
+	found, err := settle(ctx, cluster, options, SettleTimeout(cluster), note)
+	if err != nil {
+		return "", false, err
+	}
+	var text strings.Builder
+	err = report.WriteTable(&text, found, table.Style{})
+	return strings.TrimSpace(text.String()), found.ExitCode() == exit.OK, err
+}
+
+func settle(ctx context.Context, cluster inventory.Cluster, options opsconn.Options, wait time.Duration, note func(string)) (report.Report, error) {
+	session, err := opsconn.Open(ctx, cluster, options)
 	if err != nil {
 		return report.Report{}, err
 	}
@@ -61,7 +83,7 @@ func VerifySettled(ctx context.Context, a *app.App, cluster inventory.Cluster, w
 			retry = []string{verify.Topics}
 		} else if !slices.Equal(retry, announced) {
 			announced = retry
-			a.Console.Note("not healthy yet; retrying checks: " + strings.Join(retry, ", "))
+			note("not healthy yet; retrying checks: " + strings.Join(retry, ", "))
 		}
 		if !expired && timeout.Pause(ctx, settlePause) != nil {
 			break
@@ -79,9 +101,7 @@ func VerifySettled(ctx context.Context, a *app.App, cluster inventory.Cluster, w
 	if ctx.Err() != nil {
 		return found, app.ErrUnverified
 	}
-	found = found.AfterUp()
-	_, err = commands{a}.report(found, "table")
-	return found, err
+	return found.AfterUp(), nil
 }
 
 // isStarting reports whether a server has just started, and waiting may make the cluster healthy.

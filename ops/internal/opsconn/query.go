@@ -157,14 +157,6 @@ func (s *Session) DialDirect(ctx context.Context, network, address string) (net.
 	return s.opts.Direct.DialContext(ctx, network, address)
 }
 
-// MoveLogs tells the broker at address to move replicas between its log directories.
-func (s *Session) MoveLogs(ctx context.Context, address string, to ...adminapi.Place) error {
-	if err := s.Access().MoveLogs(ctx, address, to...); err != nil {
-		return &QueryError{address, err}
-	}
-	return nil
-}
-
 // IsKRaft reports whether the cluster runs in KRaft mode.
 func (s *Session) IsKRaft() bool {
 	k := s.Cluster.Kafka

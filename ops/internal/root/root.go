@@ -158,7 +158,7 @@ func resolveStack(a *app.App, c *cobra.Command) error {
 	if slices.Contains(known, app.LocalStack) && a.Stack == app.LocalStack {
 		return nil
 	}
-	noPrompt := c.Flags().Changed("yes") || c.Flags().Changed("yes-delete-data") || c.Flags().Changed("yes-finalize")
+	noPrompt := c.Flags().Changed("yes") || c.Flags().Changed("yes-delete-data") || c.Flags().Changed("yes-finalize") || c.Flags().Changed("yes-rebalance")
 	switch c.CommandPath() {
 	case "ops init", "ops adopt", "ops stack recover", "ops recover":
 		a.Stack = app.LocalStack

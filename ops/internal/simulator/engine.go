@@ -36,12 +36,12 @@ import (
 )
 
 // This file stands in for the Pulumi engine, which takes longer to start than a whole simulated run. It calls the provider
-// for ZooKeeper, the brokers and one topic. Hosts are only recorded, and checked for reachability.
+// for ZooKeeper, the brokers, one topic and the rebalance. Hosts are only recorded, and checked for reachability.
 
 const hostType = "weir:index:Host"
 
 // simulated lists the resources that the provider manages, in the order of their dependencies.
-var simulated = []resource.URN{urnOf("weir:index:ZooKeeper", "zookeeper"), urnOf("weir:index:Kafka", "kafka"), urnOf("weir:index:Topic", declaredTopic)}
+var simulated = []resource.URN{urnOf("weir:index:ZooKeeper", "zookeeper"), urnOf("weir:index:Kafka", "kafka"), urnOf("weir:index:Topic", declaredTopic), urnOf("weir:index:Rebalance", "rebalance")}
 
 func urnOf(token, name string) resource.URN {
 	return resource.URN("urn:pulumi:" + stackName + "::" + projectName + "::" + token + "::" + name)
@@ -114,35 +114,30 @@ func (r *run) operate(ctx context.Context, s engine.Stack, options drive.Options
 	return errors.Join(err, o.save(), o.record(s, d, began, err))
 }
 
-// responses holds the provider's responses to the read-only requests of a preview, by request type and resource.
-type responses map[[2]string]response
+// responses holds the provider's responses to the refresh of a preview.
+type responses map[resource.URN]response
 
 type response struct {
 	at    time.Time
-	value any
+	value p.ReadResponse
 	err   error
 }
 
 // reusing makes an update reuse the responses of its preview if no virtual time has passed, in which case nothing has changed.
-// That saves a fifth of the simulator's time.
 func (all responses) reusing(weir p.Provider, dry bool) p.Provider {
-	weir.Read = reusing(all, dry, weir.Read, func(req p.ReadRequest) [2]string { return [2]string{"read", string(req.Urn)} })
-	weir.Check = reusing(all, dry, weir.Check, func(req p.CheckRequest) [2]string { return [2]string{"check", string(req.Urn)} })
-	return weir
-}
-
-func reusing[Req, Res any](all responses, dry bool, handle func(context.Context, Req) (Res, error), key func(Req) [2]string) func(context.Context, Req) (Res, error) {
-	return func(ctx context.Context, req Req) (Res, error) {
-		earlier, now := all[key(req)], time.Now()
-		if delete(all, key(req)); !dry && earlier.at.Equal(now) {
-			return earlier.value.(Res), earlier.err
+	read := weir.Read
+	weir.Read = func(ctx context.Context, req p.ReadRequest) (p.ReadResponse, error) {
+		earlier, now := all[req.Urn], time.Now()
+		if delete(all, req.Urn); !dry && earlier.at.Equal(now) {
+			return earlier.value, earlier.err
 		}
-		res, err := handle(ctx, req)
+		res, err := read(ctx, req)
 		if dry {
-			all[key(req)] = response{now, res, err}
+			all[req.Urn] = response{now, res, err}
 		}
 		return res, err
 	}
+	return weir
 }
 
 // observeHosts writes the part of the hosts' refresh from which ops learns that a machine is unreachable.

@@ -75,6 +75,7 @@ var procedures = map[string]string{
 	"rebalance":               "secured add up balance",
 	"drain":                   "four drain",
 	"drain-and-removal":       "four remove up",
+	"add-and-rebalance":       "plain add rebalance",
 	"drain-lost":              "four lose:m4 wait remove up",
 	"repair":                  "secured empty:m2 wait ops-repair",
 	"adoption":                "plain unmanage up",
@@ -95,7 +96,7 @@ var procedures = map[string]string{
 func (s *session) sequels() []string {
 	all := []string{"", "stop-all"}
 	all = append(all, slices.Sorted(maps.Keys(s.edits()))...)
-	all = append(all, slices.DeleteFunc(slices.Sorted(maps.Keys(commands)), func(name string) bool { return name == "up" })...)
+	all = append(all, slices.DeleteFunc(slices.Sorted(maps.Keys(commands)), func(name string) bool { return name == "up" || name == "rebalance" })...)
 	for _, n := range slices.Compact(slices.Sorted(slices.Values(append(s.file.machines(), s.applied.machines()...)))) {
 		all = append(all, "lose:"+model.Name(n)+" wait", "wipe:"+model.Name(n)+" wait", "stop-all wipe:"+model.Name(n))
 		all = append(all, fmt.Sprintf("off:%s wait up on:%[1]s wait", model.Name(n)))

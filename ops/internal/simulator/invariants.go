@@ -146,6 +146,8 @@ func (r *run) announced(v model.Violation) bool {
 	}
 	if machine == "" && strings.HasPrefix(partition, "partition __") {
 		warning = regexp.MustCompile(`internal topics.*it will reject writes while`)
+	} else if machine == "" && strings.HasPrefix(partition, "partition "+declaredTopic) {
+		warning = regexp.MustCompile(`^a partition of ` + declaredTopic + ` will reject writes while`)
 	}
 	// The plan of a recovery announces that it replaces the whole quorum, and names the node that restarts.
 	recovery := regexp.MustCompile(soleVoter)

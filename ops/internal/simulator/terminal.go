@@ -35,7 +35,7 @@ func (t *terminal) Write(p []byte) (int, error) {
 	if t.typed = "no\n"; strings.HasPrefix(text, "Apply these changes") || strings.HasPrefix(text, "Drain ") {
 		t.typed = "yes\n"
 	}
-	if warns = warns || strings.HasPrefix(text, "note: not draining"); warns && !strings.Contains(text, "insecureIgnoreHostKey") { // every command prints that one
+	if warns && !strings.Contains(text, "insecureIgnoreHostKey") { // every command prints that one
 		t.warnings = append(t.warnings, text)
 	} else {
 		t.progress = append(t.progress, text)

@@ -13,7 +13,7 @@ import (
 )
 
 // unknownKeys lists the stack file keys that cannot be recovered from the machines.
-const unknownKeys = "java.install, os.skipChecks, include, topicRules, requireConfirmation, every deleteData, and under kafka: receipt, balance, raiseLevels, " +
+const unknownKeys = "java.install, os.skipChecks, include, topicRules, requireConfirmation, verify, every deleteData, and under kafka: receipt, balance, raiseLevels, " +
 	"maxConcurrentRestarts, rebuildThrottle, minHealthySeconds, beforeRestart, afterRestart, hookTimeoutSeconds, tls.authority and tls.sign"
 
 // showRecovered prints the recovered cluster, any notes, and the commands to run next.

@@ -4,13 +4,13 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"path/filepath"
 
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/topics/reassign"
+	"weir/ops/internal/topics/movetable"
 	"weir/ops/internal/ui/table"
+	"weir/provision/kafka/procedure/reassign"
 	"weir/provision/message/phrase"
 	"weir/provision/workstation/runlog"
 )
@@ -40,20 +40,20 @@ To resume, run the same command again.`,
 	}
 	k := app.ConsentFlags(c)
 	format := app.OutputFlag(c)
-	f.add(c, defaultThrottle, "maximum copy rate per broker", "number of replicas to move at a time")
+	f.add(c, reassign.DefaultThrottle, "maximum copy rate per broker", "number of replicas to move at a time")
 	f.addDiskLimit(c)
 	c.Flags().StringSliceVar(&empty, "empty", nil, "drain this log `directory` on every broker that has it")
 	app.Selects(c.Flags(), "empty")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		return a.withReassignment(c.Context(), f, *format, func(logs runlog.Dir, name string, run reassign.Run) error {
-			return a.balance(c.Context(), logs, name, run, empty, k, *format)
+		return a.withReassignment(c.Context(), f, *format, func(run moveRun) error {
+			return a.balance(c.Context(), run, empty, k, *format)
 		})
 	}
 	return c
 }
 
-func (a commands) balance(ctx context.Context, logs runlog.Dir, name string, run reassign.Run, empty []string, k *app.Consent, f app.Format) error {
-	end, err := a.begin(ctx, filepath.Dir(string(logs)), &run, k)
+func (a commands) balance(ctx context.Context, run moveRun, empty []string, k *app.Consent, f app.Format) error {
+	end, err := a.begin(ctx, &run, k)
 	if err != nil {
 		return err
 	}
@@ -62,7 +62,7 @@ func (a commands) balance(ctx context.Context, logs runlog.Dir, name string, run
 	if err != nil {
 		return err
 	}
-	view, err := fullView(ctx, run.Session)
+	view, err := run.Session.FullView(ctx)
 	if err != nil {
 		return err
 	}
@@ -86,13 +86,13 @@ func (a commands) balance(ctx context.Context, logs runlog.Dir, name string, run
 		return a.showStructured(f, reassign.ShowDisks(disks, moves))
 	}
 	d := reassign.ShowDisks(disks, moves)
-	if err := a.Show(f, d, func(w io.Writer, style table.Style) error { return reassign.WriteDisks(w, d, style) }); err != nil {
+	if err := a.Show(f, d, func(w io.Writer, style table.Style) error { return movetable.WriteDisks(w, d, style) }); err != nil {
 		return err
 	}
 	if ok, err := a.Confirm(k, "move "+phrase.Count(len(moves), "replica")); !ok {
 		return err
 	}
-	return a.LogRun(ctx, logs, name, func(log *runlog.Log) error {
+	return a.LogRun(ctx, run.logs, run.stack, func(log *runlog.Log) error {
 		log.AddSecrets(run.Session.Cluster.Secrets()...)
 		defer a.Console.NewProgress().StartHeartbeat("moving replicas")()
 		run.Step = app.LogSteps(log)

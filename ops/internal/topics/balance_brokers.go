@@ -7,20 +7,18 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
 	"weir/ops/internal/exit"
-	"weir/ops/internal/topics/reassign"
-	"weir/ops/internal/topics/topic"
+	"weir/ops/internal/topics/movetable"
 	"weir/ops/internal/topics/traffic"
 	"weir/ops/internal/ui/table"
+	"weir/provision/kafka/procedure/reassign"
 	"weir/provision/message/hint"
 	"weir/provision/message/phrase"
-	"weir/provision/workstation/runlog"
 )
 
 // balanceRequest holds the arguments of ops balance.
@@ -64,8 +62,8 @@ If the command is interrupted, completed moves are kept. To resume, run the same
 	}
 	r.consent = app.ConsentFlags(c)
 	format := app.OutputFlag(c)
-	f.add(c, quietThrottle, "maximum replication rate per broker", "number of partitions to move at a time")
-	c.Flags().DurationVar(&r.sample, "sample", traffic.DefaultDuration, "how long to measure the traffic (0 to ignore traffic)")
+	f.add(c, reassign.QuietThrottle, "maximum replication rate per broker", "number of partitions to move at a time")
+	c.Flags().DurationVar(&r.sample, "sample", reassign.DefaultSampleDuration, "how long to measure the traffic (0 to ignore traffic)")
 	c.Flags().StringVar(&planFile, "plan", "", "run the plan in this `file`, which is the JSON output of a dry run")
 	app.Selects(c.Flags(), "plan")
 	c.MarkFlagsMutuallyExclusive("plan", "sample")
@@ -81,8 +79,8 @@ If the command is interrupted, completed moves are kept. To resume, run the same
 				return exit.Usage(fmt.Errorf("cannot use the plan in %s: %w", planFile, err))
 			}
 		}
-		return a.withReassignment(c.Context(), f, *format, func(logs runlog.Dir, name string, run reassign.Run) error {
-			return a.balanceBrokers(c.Context(), logs, name, run, r)
+		return a.withReassignment(c.Context(), f, *format, func(run moveRun) error {
+			return a.balanceBrokers(c.Context(), run, r)
 		})
 	}
 	return c
@@ -100,8 +98,8 @@ func readPlan(path string) (*reassign.Document, error) {
 	return &d, d.Validate()
 }
 
-func (a commands) balanceBrokers(ctx context.Context, logs runlog.Dir, name string, run reassign.Run, r balanceRequest) error {
-	end, err := a.begin(ctx, filepath.Dir(string(logs)), &run, r.consent)
+func (a commands) balanceBrokers(ctx context.Context, run moveRun, r balanceRequest) error {
+	end, err := a.begin(ctx, &run, r.consent)
 	if err != nil {
 		return err
 	}
@@ -118,7 +116,9 @@ func (a commands) balanceBrokers(ctx context.Context, logs runlog.Dir, name stri
 	if len(d.Moves) == 0 {
 		return a.showBalanced(run, d, r)
 	}
-	if err := a.Show(r.format, d, func(w io.Writer, style table.Style) error { return reassign.WriteRebalance(w, d, run.Rate, style) }); err != nil {
+	if err := a.Show(r.format, d, func(w io.Writer, style table.Style) error {
+		return movetable.WriteRebalance(w, d, d.Summary(run.Rate), style)
+	}); err != nil {
 		return err
 	}
 	a.showWarnings(d)
@@ -131,20 +131,34 @@ func (a commands) balanceBrokers(ctx context.Context, logs runlog.Dir, name stri
 			return err
 		}
 	}
-	return a.LogRun(ctx, logs, name, func(log *runlog.Log) error {
-		log.AddSecrets(run.Session.Cluster.Secrets()...)
-		return a.movePhases(ctx, run, d, nil, log)
-	})
+	return a.move(ctx, run, d, nil)
+}
+
+// planRebalance plans the moves that balance the brokers, by traffic too if sample is not zero.
+func (a commands) planRebalance(ctx context.Context, run moveRun, w reassign.RebalanceOptions, sample time.Duration) (d reassign.Document, err error) {
+	run.SampleDuration, run.Sampler = sample, func(ctx context.Context, c reassign.Conn, duration time.Duration) (reassign.Sample, error) {
+		defer a.Console.NewProgress().StartHeartbeat("sampling the traffic for " + duration.String())()
+		return traffic.Measure(ctx, c, duration)
+	}
+	view, err := run.SampledView(ctx, &w)
+	if err != nil {
+		return d, err
+	}
+	if d, err = run.PlanRebalance(ctx, view, w); err != nil {
+		return d, asUsageError(err)
+	}
+	d.Basis = reassign.BasisOf(view)
+	return d, nil
 }
 
 // showBalanced reports a plan without moves.
-func (a commands) showBalanced(run reassign.Run, d reassign.Document, r balanceRequest) error {
+func (a commands) showBalanced(run moveRun, d reassign.Document, r balanceRequest) error {
 	switch {
 	case r.saved != nil:
 		run.OnResult("nothing to move: the plan is complete")
 	case d.ByTraffic():
 		if r.format == app.Table {
-			if err := a.PrintText(func(w io.Writer, style table.Style) error { return reassign.WriteTraffic(w, d, style) }); err != nil {
+			if err := a.PrintText(func(w io.Writer, style table.Style) error { return movetable.WriteTraffic(w, d, style) }); err != nil {
 				return err
 			}
 		}
@@ -157,12 +171,12 @@ func (a commands) showBalanced(run reassign.Run, d reassign.Document, r balanceR
 }
 
 // remainderOfPlan returns the moves of an approved plan that have yet to run, if the plan still applies.
-func remainderOfPlan(ctx context.Context, run reassign.Run, d reassign.Document) (reassign.Document, error) {
-	view, err := fullView(ctx, run.Session)
+func remainderOfPlan(ctx context.Context, run moveRun, d reassign.Document) (reassign.Document, error) {
+	view, err := run.Session.FullView(ctx)
 	if err != nil {
 		return d, err
 	}
-	sizes, _ := topic.Sizes(ctx, run.Session, view.Brokers) // the check fails if the sizes of a target are missing
+	sizes, _ := run.Session.Sizes(ctx, view.Brokers) // the check fails if the sizes of a target are missing
 	reassign.MarkCordoned(view, sizes)
 	if d, err = d.Remaining(view, sizes); err != nil {
 		return d, hint.Wrap(fmt.Errorf("the plan no longer applies: %w", err), "nothing was moved; to make a new plan, run `ops balance --dry-run`")

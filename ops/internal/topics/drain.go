@@ -11,8 +11,7 @@ import (
 
 	"weir/ops/internal/app"
 	"weir/ops/internal/exit"
-	"weir/ops/internal/topics/reassign"
-	"weir/provision/workstation/runlog"
+	"weir/provision/kafka/procedure/reassign"
 )
 
 func (a commands) drainCommand() *cobra.Command {
@@ -41,14 +40,14 @@ To move only the leadership, use ops maintenance enable.`,
 	k.DeclaredFlag(c)
 	format := app.OutputFlag(c)
 	c.Flags().IntVar(&w.Replicas, "replication-factor", 0, "new number of replicas per partition for all topics, if too few brokers would remain")
-	f.add(c, defaultThrottle, "maximum replication rate per broker", "number of partitions to move at a time")
+	f.add(c, reassign.DefaultThrottle, "maximum replication rate per broker", "number of partitions to move at a time")
 	f.addDiskLimit(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		return a.withReassignment(c.Context(), f, *format, func(logs runlog.Dir, name string, run reassign.Run) (err error) {
+		return a.withReassignment(c.Context(), f, *format, func(run moveRun) (err error) {
 			if w.Remove, err = parseBrokers(args, run.Session.Cluster.Kafka.Brokers); err != nil {
 				return exit.Usage(err)
 			}
-			return a.reassign(c.Context(), logs, name, run, w, k, *format)
+			return a.reassign(c.Context(), run, w, k, *format)
 		})
 	}
 	return c

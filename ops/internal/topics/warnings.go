@@ -17,13 +17,14 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/data/internaltopic"
+	"weir/provision/kafka/procedure/reassign"
 	"weir/provision/message/phrase"
 	"weir/provision/remote/timeout"
 )
 
 // warnFewReplicas warns if an internal topic gets fewer replicas than is usual for that number of brokers.
 func (a commands) warnFewReplicas(t kafka.Topic, brokers int) {
-	if usual := min(InternalReplicas, brokers); internaltopic.Is(t.Name) && int(t.ReplicationFactor) < usual {
+	if usual := min(reassign.InternalReplicas, brokers); internaltopic.Is(t.Name) && int(t.ReplicationFactor) < usual {
 		a.Console.Warn(fmt.Sprintf("internal topic %s will have %s instead of the usual %d; losing %s can then lose the state of everything that depends on it",
 			t.Name, phrase.Count(int(t.ReplicationFactor), "replica"), usual, phrase.Count(int(t.ReplicationFactor), "broker")))
 	}

@@ -13,6 +13,7 @@ import (
 
 	"weir/ops/internal/drive/event"
 	"weir/ops/internal/ui/table"
+	"weir/provision/component/catalog"
 	"weir/provision/fleet/rollout"
 	"weir/provision/machine"
 )
@@ -131,8 +132,10 @@ func removesTopic(m apitype.StepEventMetadata) bool {
 	return m.Op == apitype.OpDelete && strings.HasSuffix(m.Type, ":Topic")
 }
 
-// bookkeeping reports whether a resource type is internal to the engine, such as the stack or the provider.
-func bookkeeping(resourceType string) bool { return strings.HasPrefix(resourceType, "pulumi:") }
+// bookkeeping reports whether a resource type is internal to the engine, such as the stack or the provider, or a phase of the update.
+func bookkeeping(resourceType string) bool {
+	return strings.HasPrefix(resourceType, "pulumi:") || catalog.IsPhase(resourceType)
+}
 
 // resourceName returns a name such as "Kafka kafka", made of the last components of the type and the URN.
 func resourceName(m apitype.StepEventMetadata) string {

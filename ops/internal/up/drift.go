@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"maps"
-	"path/filepath"
 	"regexp"
 	"slices"
 
@@ -18,12 +17,12 @@ import (
 	"weir/ops/internal/exit"
 	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/config"
-	"weir/ops/internal/topics/reassign"
 	"weir/ops/internal/ui/table"
 	"weir/ops/internal/up/drift"
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
 	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/procedure/reassign"
 )
 
 func (a commands) driftCommand() *cobra.Command {
@@ -93,11 +92,10 @@ func (a commands) undeclared(ctx context.Context, s *drive.Stack, resources []ev
 	if err != nil || cluster.Kafka == nil || !kafka.VersionOrDefault(cluster.Kafka.Version).Features.Has(app.AdminFeatures) { // any problem already appears in the drift report
 		return nil
 	}
-	records := filepath.Dir(string(s.Project.Runs(s.Name)))
 	err = a.WithSession(ctx, app.ReadTimeout, func(ctx context.Context, s *opsconn.Session) error {
 		made, err := config.Undeclared(ctx, s, drift.Settings(resources, *cluster.Kafka))
 		for _, one := range made {
-			if one.Name == adminapi.Cordoned && one.Value == adminapi.AllLogDirs && reassign.OwnsCordon(ctx, s, records, one.Of.Broker) {
+			if one.Name == adminapi.Cordoned && one.Value == adminapi.AllLogDirs && reassign.OwnsCordon(ctx, a.ForMoves(s), one.Of.Broker) {
 				continue
 			}
 			all = append(all, drift.Difference{Component: kafka.Component, Kind: drift.Setting, Target: one.Name, Found: one.Value + " on " + one.Of.String(), Expected: drift.UndeclaredSetting})

@@ -57,7 +57,7 @@ Use -o markdown to format the plan, including any error, as a GitHub or GitLab c
 			}
 			a.avoidRefusedRepair(c.Context(), s.Stack)
 			watch, preflight := a.beginPreflight(c.Context(), s, "would not start")
-			d, changes, err := a.previewWithDrain(c.Context(), s, scripts, watch)
+			d, changes, err := a.preview(c.Context(), offeringDrain(s.Stack, a.Console.Interactive), scripts, watch)
 			err = errors.Join(preflight(changes, err), err)
 			shown = d.Stack != ""
 			d.Error = a.ExpandCommands(d.Error)
@@ -70,7 +70,6 @@ Use -o markdown to format the plan, including any error, as a GitHub or GitLab c
 			err = errors.Join(a.showPlan(d, planFlags{*format, scripts, lines}), err)
 			if err == nil && *format == app.Table && !scripts {
 				a.noteTopics(c.Context(), d)
-				a.previewRebalance(c.Context(), s)
 			}
 			if final := d.Final(); final != "" {
 				a.Console.Note("this step cannot be undone: " + final + "; `ops up` will prompt for confirmation (in scripts, pass --yes-finalize)")

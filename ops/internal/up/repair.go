@@ -17,8 +17,10 @@ import (
 	"weir/ops/internal/drive"
 	"weir/ops/internal/drive/event"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/ui"
 	"weir/ops/internal/ui/table"
 	"weir/ops/internal/up/plan"
+	"weir/provision/kafka/procedure/receipt/probe"
 	"weir/provision/machine"
 	"weir/provision/message/hint"
 )
@@ -90,7 +92,7 @@ func (a commands) repair(ctx context.Context, f repairFlags) error {
 	r.stack.FollowUp, r.progress.FollowUp = event.ThisUp, event.ThisUp
 	return a.LogEngineRun(ctx, r.stack.Stack, func(logged *drive.Stack) error {
 		r.stack = r.stack.Using(logged)
-		err := runSteps(ctx, r.review, r.refuseUnfinished, r.restore, r.clearLeftovers, r.rebuildReplicas, r.offerTopicRevert, r.warnDeferred, r.checkRenewed, r.cleanUp, r.checkReverted, r.verify, r.checkComplete, r.checkTopicsCompared)
+		err := runSteps(ctx, r.review, r.refuseUnfinished, r.restore, r.clearLeftovers, r.rebuildReplicas, r.offerTopicRevert, r.warnDeferred, r.checkRenewed, r.checkReverted, r.verify, r.checkComplete, r.checkTopicsCompared)
 		if errors.Is(err, drive.ErrOutdated) {
 			return hint.Wrap(err, "run the command again")
 		}
@@ -100,7 +102,7 @@ func (a commands) repair(ctx context.Context, f repairFlags) error {
 
 // restore runs the steps of ops up that plan and apply a change.
 func (r *repairRun) restore(ctx context.Context) error {
-	return runSteps(ctx, r.planRepair, r.refuseUnfinished, r.refuseEdits, r.warnOfReverts, r.noteLeftovers, r.confirmPlan, r.change, r.updateDescription, r.moveReplicas, r.report)
+	return runSteps(ctx, r.planRepair, r.refuseUnfinished, r.refuseEdits, r.warnOfReverts, r.noteLeftovers, r.confirmPlan, r.change, r.updateDescription, r.report)
 }
 
 func (r *repairRun) review(ctx context.Context) error {
@@ -207,13 +209,6 @@ func (r *repairRun) showPlan(ctx context.Context) error {
 	return r.commands.showPlan(r.planned, planFlags{format: app.Table})
 }
 
-func (r *repairRun) cleanUp(ctx context.Context) error {
-	if r.flags.certificates {
-		return nil
-	}
-	return runSteps(ctx, r.cleanUpReassignment, r.enforceDemotions)
-}
-
 // checkRenewed fails if a certificate that is due was not renewed.
 func (r *repairRun) checkRenewed(context.Context) error {
 	var reasons []string
@@ -226,4 +221,14 @@ func (r *repairRun) checkRenewed(context.Context) error {
 	slices.Sort(reasons)
 	r.Console.Warn(strings.Join(reasons, "\n") + "\n" + hint.Line("run `ops repair`"))
 	return app.CheckError{Code: exit.Unhealthy, Found: reasons}
+}
+
+// warnIfFailed turns the error of a step into a warning, because the rest of the repair does not depend on
+// it. Interruptions and lost records are still returned.
+func (r *repairRun) warnIfFailed(ctx context.Context, err error, then string) error {
+	if err == nil || ctx.Err() != nil || drive.IsInterrupted(err) || errors.Is(err, ui.ErrInterrupted) || errors.As(err, new(*probe.LostError)) {
+		return err
+	}
+	r.Console.Warn(fmt.Sprintf("%v\n%s", err, then))
+	return nil
 }

@@ -2,16 +2,21 @@ package up
 
 import (
 	"context"
-	"path/filepath"
 
 	"weir/ops/internal/opsconn"
-	"weir/ops/internal/topics/reassign"
 )
 
 // noteLeftovers announces the cleanup after an earlier reassignment, which is not a step of the plan.
-func (r *repairRun) noteLeftovers(context.Context) error {
-	records := filepath.Dir(string(r.stack.Project.Runs(r.stack.Name)))
-	if left := reassign.ReadRecord(records); len(left.Throttles) > 0 && !r.flags.certificates {
+func (r *repairRun) noteLeftovers(ctx context.Context) error {
+	if r.flags.certificates || !r.changes.Any() && !r.planned.PhasesDue {
+		return nil
+	}
+	s, err := r.UnverifiedSession(ctx)
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	if left := r.MoveRecord(ctx, s); len(left.Throttles) > 0 {
 		r.Console.Note("unless replicas are still moving, the repair removes " + left.Leftovers())
 	}
 	return nil
@@ -28,5 +33,5 @@ func (r *repairRun) clearLeftovers(ctx context.Context) error {
 		defer s.Close()
 		err = s.ClearLeftovers(ctx, r.Console.Warn)
 	}
-	return r.warnIfMoveFailed(ctx, err, "a recreated topic may have the settings of a deleted one; to check, run `ops verify`")
+	return r.warnIfFailed(ctx, err, "a recreated topic may have the settings of a deleted one; to check, run `ops verify`")
 }

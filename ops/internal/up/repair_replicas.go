@@ -13,7 +13,7 @@ func (r *repairRun) rebuildReplicas(ctx context.Context) error {
 	}
 	s, err := r.Session(ctx)
 	if err != nil {
-		return r.warnIfMoveFailed(ctx, err, "the replicas were not compared with their leaders; to check them, run `ops verify`")
+		return r.warnIfFailed(ctx, err, "the replicas were not compared with their leaders; to check them, run `ops verify`")
 	}
 	defer s.Close()
 	return machines.RebuildGaps(ctx, r.App, s, r.flags.Consent)

@@ -6,10 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"weir/infra/stack"
@@ -23,12 +21,11 @@ import (
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/ops/internal/opsconn"
-	"weir/ops/internal/topics"
 	"weir/ops/internal/ui"
 	"weir/ops/internal/up/plan"
 	"weir/provision/fleet"
 	"weir/provision/inventory"
-	"weir/provision/machine"
+	"weir/provision/kafka/procedure/reassign"
 	"weir/provision/message/hint"
 	"weir/provision/release"
 )
@@ -47,10 +44,6 @@ type run struct {
 	changes  event.Changes
 	// awaitPreflight waits for the preflight checks, and returns an error if the machines cannot be changed.
 	awaitPreflight func() error
-	// brokersBefore maps machine names to broker IDs as of the start of the run.
-	brokersBefore map[string]int32
-	// joined lists the IDs of new brokers that partitions should be reassigned to.
-	joined []int32
 	// first is true if the stack's state did not describe a cluster before this run.
 	first bool
 	// cluster is the resulting cluster, read from the stack's state. clusterErr is the error from reading it.
@@ -65,23 +58,16 @@ func (a commands) up(ctx context.Context, s *app.OpenedStack, confirmed, verifie
 	r := &run{commands: a, stack: s, progress: a.Console.NewProgress(), confirmed: confirmed, verified: verified, outdated: outdated}
 	s.FollowUp, r.progress.FollowUp = event.ThisUp, event.ThisUp
 	err := runSteps(ctx,
-		r.recordBrokers,
-		r.drain,
 		r.planChanges,
 		r.checkMachines,
 		r.confirmPlan,
-		r.saveJoined,
+		r.confirmRebalance,
 		r.change,
 		r.updateDescription,
-		r.moveReplicas,
-		r.replicateInternal,
 		r.report,
 		r.warnDeferred,
-		r.cleanUpReassignment,
-		r.enforceDemotions,
 		r.verify,
 		r.finish,
-		r.rebalance,
 		r.checkComplete,
 	)
 	if errors.Is(err, drive.ErrOutdated) {
@@ -120,7 +106,7 @@ func (r *run) planChanges(ctx context.Context) error {
 	}
 	watch, checked := r.beginPreflight(ctx, r.stack, "was not started")
 	var failed error
-	r.planned, r.changes, failed = r.plan(ctx, r.stack.Stack, r.progress, false, watch)
+	r.planned, r.changes, failed = r.plan(ctx, offeringDrain(r.stack.Stack, r.canPrompt()), r.progress, false, watch)
 	r.awaitPreflight = func() error { return cmp.Or(checked(r.changes, failed), failed) }
 	return nil
 }
@@ -139,7 +125,9 @@ func (r *run) confirmPlan(ctx context.Context) (err error) {
 	if err := r.refuseFinal(r.stack, r.confirmed, r.planned); err != nil {
 		return err
 	}
-	r.noteInternalReplicas(r.stack, r.joined)
+	if err := r.confirmDrain(ctx); err != nil {
+		return err
+	}
 	r.noteTopics(ctx, r.planned)
 	if !r.ofProgram() {
 		r.warnAboutJobs(ctx, r.stack, r.planned)
@@ -186,23 +174,30 @@ func (r *run) refuseNewRemovals() error {
 		return nil
 	}
 	for _, earlier := range r.outdated {
+		if d := r.planned.Drain; d != nil && (earlier.Drain == nil || !slices.Equal(d.Brokers, earlier.Drain.Brokers)) {
+			return newRemoval(reassign.NameBrokers(d.Brokers))
+		}
 		for _, now := range r.planned.Resources {
 			same := func(was plan.Resource) bool {
 				return was.Type == now.Type && was.Name == now.Name && was.Action == plan.Remove
 			}
 			if now.Action == plan.Remove && !slices.ContainsFunc(earlier.Resources, same) {
-				return hint.Wrap(fmt.Errorf("no changes were made: %v, and the new plan would remove %s %s", drive.ErrOutdated, now.Type, now.Name),
-					"check that the stack file is up to date, then try again")
+				return newRemoval(now.Type + " " + now.Name)
 			}
 		}
 	}
 	return nil
 }
 
+func newRemoval(what string) error {
+	return hint.Wrap(fmt.Errorf("no changes were made: %v, and the new plan would remove %s", drive.ErrOutdated, what),
+		"check that the stack file is up to date, then try again")
+}
+
 // change applies the plan. The plan includes the remainder of any interrupted run, because partial changes are
 // recorded in the stack's state (see infra/provider/internal/lifecycle).
 func (r *run) change(ctx context.Context) (err error) {
-	if !r.changes.Any() {
+	if !r.changes.Any() && !r.planned.PhasesDue {
 		return nil
 	}
 	_, unknown := r.stack.Cluster(ctx)
@@ -292,41 +287,13 @@ func (r *run) recordIsStale(ctx context.Context) bool {
 	return !r.stack.HasRecord() || len(edits) > 0 || partly
 }
 
-// moveReplicas reassigns partitions to reach each topic's declared replication factor. Any new brokers are
-// running by now.
-func (r *run) moveReplicas(ctx context.Context) error {
-	names := replicasMoved(r.planned)
-	if len(names) == 0 && len(r.planned.Away) == 0 {
-		names = topics.UnfinishedReplicaChanges(r.stack.Project.Runs(r.stack.Name), r.cluster)
-	}
-	if len(names) == 0 || r.clusterErr != nil {
-		return nil
-	}
-	if err := topics.ChangeReplicas(ctx, r.App, names); err != nil {
-		return fmt.Errorf("all other changes were applied, but reassigning the replicas of %s failed: %w; to retry, run `ops up`", strings.Join(names, ", "), err)
-	}
-	return nil
-}
-
-// replicasMoved returns the topics whose replication factor changes.
-func replicasMoved(d plan.Document) (topics []string) {
-	for _, r := range d.Resources {
-		for _, m := range r.Machines {
-			if r.Type == "Topic" && slices.ContainsFunc(m.Steps, func(s machine.Step) bool { return s.Kind == machine.Replicas }) {
-				topics = append(topics, path.Base(r.Name)) // a Cluster resource adds its own name
-			}
-		}
-	}
-	return topics
-}
-
 // report prints a summary of the changes.
 func (r *run) report(context.Context) error {
 	fmt.Fprintf(r.Console.Out, "stack %s: %s\n", r.stack.Name, ui.Summary(r.changes, r.progress.Elapsed()))
 	if !r.ofProgram() {
 		r.noteEdited(r.stack)
 	}
-	if r.changes.Any() {
+	if r.changes.Any() || r.planned.PhasesDue {
 		r.ShowReceipts(r.stack.Project.Runs(r.stack.Name))
 	}
 	if r.first && r.stack.Config.ContainerCount() < len(r.stack.Config.Machines) { // containers would be lost together with this host anyway
@@ -377,7 +344,7 @@ func (r *run) verify(ctx context.Context) error {
 	if err := r.KeepClusterID(ctx, r.cluster); err != nil {
 		r.Console.Warn(err.Error())
 	}
-	return r.checkUp(ctx, r.stack, r.cluster, r.verified, r.changes.Any() && len(r.planned.Away) == 0)
+	return r.checkUp(ctx, r.stack, r.cluster, r.verified, (r.changes.Any() || r.planned.Rebalance != nil) && len(r.planned.Away) == 0)
 }
 
 // checkComplete returns an error if any machine was unreachable or has deferred changes.

@@ -55,6 +55,12 @@ func Resource(name string) (r component.Resource, ok bool) {
 	return component.Resource{}, false
 }
 
+// IsPhase reports [component.Resource.Phase] for a kind or a type token.
+func IsPhase(name string) bool {
+	r, _ := Resource(name)
+	return r.Phase
+}
+
 // Services returns the services of a machine in dependency order, with jobs last.
 func Services(c inventory.Cluster, machine string) []inventory.Service {
 	var all []inventory.Service

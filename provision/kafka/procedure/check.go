@@ -42,13 +42,9 @@ func (o Observation) Check(request Kind) error {
 
 // CheckDrain returns an error if an update to the target layout must not begin with a drain, because the table refuses
 // the drain or the update that follows it.
-func (f Facts) CheckDrain(target Layout) error {
-	applied := LayoutOf(f.Applied)
-	earlier := []Layout{applied}
-	if f.Update != nil {
-		earlier = append(earlier, f.Update.Layouts...)
-	}
-	begun := Between(target, earlier...)
+// earlier lists the layouts of unfinished updates.
+func CheckDrain(target, applied Layout, earlier ...Layout) error {
+	begun := Between(target, append([]Layout{applied}, earlier...)...)
 	requests := append(slices.Clone(begun), Drain)
 	if applied.KRaft && applied.ZooKeeper {
 		begun = append(begun, DualWrite)

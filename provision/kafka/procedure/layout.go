@@ -123,3 +123,20 @@ func onlyIn(nodes, others map[string]int32) []string {
 func ids(nodes map[string]int32) []int32 { return slices.Sorted(maps.Values(nodes)) }
 
 func has(nodes map[string]int32, id int32) bool { return slices.Contains(ids(nodes), id) }
+
+// Leaving returns the IDs of the brokers that any earlier layout has and l does not, by machine. It returns none if implicit IDs have
+// shifted, because the missing ID then belongs to a machine that stays.
+func (l Layout) Leaving(earlier ...Layout) map[string]int32 {
+	leaving := map[string]int32{}
+	for _, from := range earlier {
+		for machine, id := range from.Brokers {
+			if now, stays := l.Brokers[machine]; stays && now != id {
+				return nil
+			}
+			if !has(l.Brokers, id) {
+				leaving[machine] = id
+			}
+		}
+	}
+	return leaving
+}

@@ -23,7 +23,7 @@ const (
 	startsNode    Condition = "if it would start a node"
 	brokerRuns    Condition = "if the replaced broker is still running"
 	notAdopted    Condition = "if the machine still has its original server"
-	foreignMoves  Condition = "if another tool or host started the moves"
+	foreignMoves  Condition = "if another tool or a running command started the moves"
 )
 
 // Rule is an entry of the table.

@@ -1,9 +1,11 @@
 package procedure
 
 import (
+	"cmp"
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -116,7 +118,7 @@ func TestObservation_Check(t *testing.T) {
 	}
 }
 
-func TestFacts_CheckDrain(t *testing.T) {
+func TestCheckDrain(t *testing.T) {
 	healthy, dualWrite := Facts{Applied: combined()}, Facts{Applied: combined()}
 	dualWrite.Applied.ZooKeeper = &inventory.ZooKeeper{}
 	for _, c := range []struct {
@@ -141,7 +143,21 @@ func TestFacts_CheckDrain(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			target := edited(func(l *Layout) { delete(l.Brokers, "m3"); delete(l.Voters, "m3"); c.edit(l) })
-			wantError(t, c.facts.CheckDrain(target), c.want)
+			wantError(t, CheckDrain(target, LayoutOf(c.facts.Applied), cmp.Or(c.facts.Update, &Attempt{}).Layouts...), c.want)
 		})
+	}
+}
+
+func TestLayout_Leaving(t *testing.T) {
+	type brokers = map[string]int32
+	for name, c := range map[string]struct{ now, want brokers }{
+		"machine replaced": {brokers{"a": 0, "d": 1, "c": 2}, nil},
+		"broker added":     {brokers{"a": 0, "b": 1, "c": 2, "d": 3}, nil},
+		"broker removed":   {brokers{"a": 0, "c": 2}, brokers{"b": 1}},
+		"IDs shifted":      {brokers{"a": 0, "c": 1}, nil},
+	} {
+		if got := (Layout{Brokers: c.now}).Leaving(Layout{Brokers: brokers{"a": 0, "b": 1, "c": 2}}); !maps.Equal(got, c.want) {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
 	}
 }

@@ -29,3 +29,19 @@ const ListLimit = 10
 
 // List is [JoinTruncated] with [ListLimit].
 func List(items []string) string { return JoinTruncated(items, ListLimit) }
+
+// Seconds formats a duration in seconds for display, such as "0.4 s", "12 min", "3 h" or "5 d".
+func Seconds(s float64) string {
+	switch {
+	case s < 60:
+		return fmt.Sprintf("%.1f s", s)
+	case s < 2*3600:
+		return fmt.Sprintf("%.0f min", s/60)
+	case s < 2*24*3600:
+		return fmt.Sprintf("%.0f h", s/3600)
+	}
+	return fmt.Sprintf("%.0f d", s/86400)
+}
+
+// Rate formats bytes per second, as in "1.5 MiB/s".
+func Rate(bytes float64) string { return Bytes(int64(bytes+0.5)) + "/s" }

@@ -26,6 +26,8 @@ type Consent struct {
 	Finalize []string
 	// DisconnectClients lists the clusters whose unauthenticated ports may close while clients use them.
 	DisconnectClients []string
+	// Drain lists the machines whose brokers may be drained for their removal, and Rebalance the clusters whose new brokers may receive replicas.
+	Drain, Rebalance []string
 	// ReplaceMachines lists the machines that may be replaced although their data has no other replica.
 	ReplaceMachines []string
 	// AbandonMachines lists the machines that a removal may skip if they are unreachable.
@@ -76,6 +78,14 @@ func Kinds() []Kind {
 		Variable: "WEIR_DISCONNECT_CLIENTS", Object: "cluster", In: func(c *Consent) *[]string { return &c.DisconnectClients },
 		Flag:  "yes-disconnect-clients",
 		Usage: "skip the confirmation prompt and close the unauthenticated ports for kafka.security even if anonymous clients are connected",
+	}, {
+		Variable: "WEIR_DRAIN", Object: "machine", In: func(c *Consent) *[]string { return &c.Drain },
+		Flag: "drain", TakesNames: true,
+		Usage: "`machines` whose removed brokers may be drained first, if kafka.balance is ask",
+	}, {
+		Variable: "WEIR_REBALANCE", Object: "cluster", In: func(c *Consent) *[]string { return &c.Rebalance },
+		Flag:  "yes-rebalance",
+		Usage: "skip the confirmation prompt and move replicas to new brokers, if kafka.balance is ask",
 	}, {
 		Variable: "WEIR_REPLACE_MACHINES", Object: "machine", In: func(c *Consent) *[]string { return &c.ReplaceMachines },
 	}, {

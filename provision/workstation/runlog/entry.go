@@ -20,6 +20,7 @@ import (
 	"weir/provision/fleet"
 	"weir/provision/fleet/rollout"
 	"weir/provision/kafka/data/expiry"
+	"weir/provision/kafka/procedure/reassign"
 	"weir/provision/kafka/procedure/receipt"
 	"weir/provision/machine"
 	"weir/provision/remote"
@@ -69,6 +70,9 @@ type Plan struct {
 	Note string `json:"note,omitempty"`
 	// Expiries lists the records that the change expires.
 	Expiries []expiry.Expiry `json:"expiries,omitempty"`
+	// Drain and Rebalance describe the moves off departing brokers and onto new ones. A plan with either has nothing else.
+	Drain     *reassign.Proposal `json:"drain,omitempty"`
+	Rebalance *reassign.Proposal `json:"rebalance,omitempty"`
 	fleet.Plan
 }
 

@@ -3,8 +3,10 @@ package runlog
 import (
 	"cmp"
 	"maps"
+	"strings"
 	"time"
 
+	"weir/provision/component/catalog"
 	"weir/provision/fleet/rollout"
 	"weir/provision/kafka/procedure/receipt"
 	"weir/provision/machine"
@@ -54,8 +56,10 @@ func runOf(id string, entries []Entry, running bool) Run {
 			r.Begin, r.Started = *e.Begin, e.At
 		case e.Work != nil:
 			open[e.Resource] = !e.Work.Ended
-			r.count(*e.Work)
 			failed = failed || e.Work.Error != "" && !e.Work.Interrupted
+			if kind, _, _ := strings.Cut(e.Resource, " "); e.Work.Error != "" || !catalog.IsPhase(kind) {
+				r.count(*e.Work)
+			}
 		case e.Step != nil:
 			r.Changed.Steps++
 			if e.Step.Machine != "" {

@@ -31,6 +31,7 @@ func declareBrokers(d *declare.Declaration) (err error) {
 		Cluster: pulumi.String(s.Cluster), Brokers: brokers, Port: pulumi.Int(s.BaseListener().Port), Bind: declare.OptionalString(s.Brokers[0].Bind),
 		Release: d.Release(), DeleteData: pulumi.Bool(d.DeleteData()), Receipt: receipt(d), Overrides: overridesInput(s.Overrides),
 		Plugins: declare.Plugins(s.Plugins), RequireConfirmation: declare.OptionalBool(d.Config.RequireConfirmation), TopicMinInsyncReplicas: topicMinISR(d),
+		Balance: declare.OptionalString(d.Config.Kafka.Balance), BalanceTraffic: declare.OptionalBool(d.Config.Kafka.BalanceTraffic),
 	}
 	if len(controllers) > 0 {
 		args.Controllers = controllers

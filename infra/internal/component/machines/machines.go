@@ -85,7 +85,7 @@ func declareHosts(d *declare.Declaration) error {
 		}
 		host, err := weir.NewHost(d.Context, d.Name(m.Name), &weir.HostArgs{
 			Cluster: pulumi.String(d.Config.Name), Machine: pulumi.String(m.Name),
-			Connection: d.Connection(m.Name), Architecture: pulumi.String(config.Architecture(m)),
+			Connection: d.Connection(m.Name), Architecture: d.After(config.Architecture(m), d.Phases...),
 			Java: pulumi.Bool(d.Config.Java.Wanted()), Os: osInput(d),
 		}, d.Options(m.Name, depends...)...)
 		if err != nil {

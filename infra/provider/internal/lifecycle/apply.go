@@ -10,8 +10,6 @@ import (
 	"strings"
 	"sync"
 
-	p "github.com/pulumi/pulumi-go-provider"
-
 	"weir/infra/provider/internal/recorder"
 	"weir/provision/fleet"
 	"weir/provision/kafka/data/expiry"
@@ -20,7 +18,6 @@ import (
 	"weir/provision/message/hint"
 	"weir/provision/remote/parallel"
 	"weir/provision/workstation/consent"
-	"weir/provision/workstation/runlog"
 )
 
 // Guarded bundles the guard for a component's change with extra data needed for the plan and the receipt.
@@ -100,8 +97,7 @@ func (e *Env) applyWithProbe(ctx context.Context, ts Targets, change fleet.Chang
 	err := e.apply(ctx, ts, change)
 	r, lost := w.End(context.WithoutCancel(ctx))
 	if r != nil {
-		recorder.From(ctx).Write(runlog.Entry{Receipt: r})
-		p.GetLogger(ctx).Info("receipt: " + r.String())
+		recorder.Receipt(ctx, r)
 	}
 	if err == nil && lost != nil {
 		err = lost

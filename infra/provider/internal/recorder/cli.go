@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"weir/provision/kafka/procedure/reassign"
 	"weir/provision/message/hint"
 	"weir/provision/workstation/runlog"
 )
@@ -62,4 +63,14 @@ func WarnOfDeferral(ctx context.Context, start string, reasons map[string]string
 		text += "\n  " + name + ": " + strings.TrimPrefix(cause, name+": ")
 	}
 	Warn(ctx, text+"\n"+hint.Line("once every machine is reachable, run `ops up`"))
+}
+
+// Propose records a plan of moves and prints its warnings. Under the Pulumi CLI, it also completes start with the amount of data.
+func Propose(ctx context.Context, plan runlog.Plan, start string, moves *reassign.Proposal) {
+	if From(ctx).Plan(plan); UnderCLI(ctx) {
+		Warn(ctx, start+": "+moves.Summary)
+	}
+	for _, warning := range moves.Plan.Warnings {
+		Warn(ctx, warning)
+	}
 }

@@ -9,6 +9,7 @@ import (
 	p "github.com/pulumi/pulumi-go-provider"
 
 	"weir/provision/fleet/rollout"
+	"weir/provision/kafka/procedure/receipt"
 	"weir/provision/machine"
 	"weir/provision/workstation/runlog"
 )
@@ -59,3 +60,22 @@ func GateReporter(ctx context.Context) func(rollout.Event) {
 		display(ev)
 	}
 }
+
+// Receipt shows and records the result of a canary.
+func Receipt(ctx context.Context, r *receipt.Receipt) {
+	From(ctx).Write(runlog.Entry{Receipt: r})
+	p.GetLogger(ctx).Info("receipt: " + r.String())
+}
+
+// Note shows a message about the whole cluster.
+func Note(ctx context.Context, text string) {
+	p.GetLogger(ctx).Info(clusterLabel + ": " + Render(ctx, text))
+}
+
+// Status is like [Note], for a message that the next one replaces.
+func Status(ctx context.Context, text string) {
+	p.GetLogger(ctx).InfoStatus(clusterLabel + ": " + Render(ctx, text))
+}
+
+// BeginMoves records the start of a reassignment.
+func (a Recorder) BeginMoves() { a.log.BeginMoves() }

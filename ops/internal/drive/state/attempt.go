@@ -116,3 +116,13 @@ func (k kafkaArgs) layout() procedure.Layout {
 	}
 	return procedure.DeclaredLayout(d)
 }
+
+// VerificationFailed returns when an update last failed the checks that follow its changes, or the zero time.
+func (s State) VerificationFailed() (at time.Time) {
+	for _, r := range s.Resources {
+		if r.Kind() == "Verification" {
+			_ = json.Unmarshal(r.Outputs["failedAt"], &at) // usually absent
+		}
+	}
+	return at
+}

@@ -12,6 +12,7 @@ import (
 	"weir/ops/internal/topics/traffic"
 	"weir/ops/internal/ui/table"
 	"weir/provision/kafka"
+	"weir/provision/message/phrase"
 	"weir/provision/remote/timeout"
 )
 
@@ -99,11 +100,11 @@ func trafficBlock(found Traffic, style table.Style) *table.Table {
 	t := &table.Table{Style: style}
 	t.Head("TRAFFIC OVER "+table.Seconds(found.Seconds), "WRITES", "ESTIMATED READS")
 	row := func(name string, rate traffic.Rate) {
-		reads := traffic.Format(rate.ReadBytes)
+		reads := phrase.Rate(rate.ReadBytes)
 		if found.ReadsIncomplete {
 			reads = "at least " + reads
 		}
-		t.Row(name, traffic.Format(rate.WriteBytes), reads)
+		t.Row(name, phrase.Rate(rate.WriteBytes), reads)
 	}
 	for _, b := range found.Brokers {
 		row(fmt.Sprint("broker ", b.ID), b.Rate)

@@ -69,7 +69,7 @@ func (c *checker) placeProbeTopic(ctx context.Context) {
 	if demoted, err := c.Demotions(ctx, metadata.Brokers); err != nil || len(demoted) > 0 { // the moves could undo a demotion
 		return
 	}
-	if rejected, err := c.Reassign(ctx, moves); err != nil || rejected.Err() != nil {
+	if rejected, err := c.ForMoves("").Reassign(ctx, moves); err != nil || rejected.Err() != nil {
 		return
 	}
 	_ = rollout.Wait(ctx, c.scaled(moveTimeout), func(ctx context.Context) error {

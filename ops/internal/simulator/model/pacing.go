@@ -4,8 +4,8 @@ import "io"
 
 // restartRecords holds the files that rolling restarts store on a machine. Writing them is not a [Mutation], because they affect no node.
 type restartRecords struct {
-	// roll is the record of the unfinished rolling restarts.
-	roll string
+	// roll is the record of the unfinished rolling restarts, and moves that of the reassignments.
+	roll, moves string
 	// hookDue is true if the marker of the afterRestart hook exists, and hookPID is the invocation that it holds.
 	hookDue bool
 	hookPID int
@@ -30,4 +30,11 @@ func (s script) readHookMarker() {
 	} else if s.machine.hookDue {
 		s.row("restarted")
 	}
+}
+
+func (s script) readMoveRecord() { s.out.WriteString(s.machine.moves) }
+
+func (s script) writeMoveRecord() {
+	text, _ := io.ReadAll(s.stdin) // it is in memory
+	s.machine.moves = string(text)
 }

@@ -60,6 +60,8 @@ var (
 		"read the run history":                      script.succeed,
 		"read the record of rolling restarts":       script.readRollRecord,
 		"write the record of rolling restarts":      script.writeRollRecord,
+		"read the record of reassignments":          script.readMoveRecord,
+		"write the record of reassignments":         script.writeMoveRecord,
 		"create the hook marker":                    script.createHookMarker,
 		"read the hook marker":                      script.readHookMarker,
 		"remove the hook marker":                    script.removeHookMarker,

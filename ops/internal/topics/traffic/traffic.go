@@ -14,28 +14,21 @@ import (
 
 	"weir/jobs/throughput"
 	"weir/ops/internal/opsconn"
-	"weir/ops/internal/ui/table"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/client/rawrequest"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/procedure/reassign"
 	"weir/provision/remote/timeout"
 )
 
-// Rate is the traffic of one or more partitions.
-type Rate = throughput.Rate
+// Rate and Sample are defined by the planner, which cannot import the jobs' meter.
+type (
+	Rate   = reassign.Rate
+	Sample = reassign.Sample
+)
 
-// Sample is the traffic of a cluster during a short time.
-type Sample struct {
-	Duration time.Duration
-	// View is the metadata at the start of the sample.
-	View cluster.View
-	// Rates omits the partitions whose leader did not respond twice.
-	Rates map[rawrequest.Partition]Rate
-	// GroupsErr is set if the offsets of some groups are missing, so that the reads may be too low.
-	GroupsErr error
-}
-
-// DefaultDuration covers two offset commits of a consumer with the default interval.
-const DefaultDuration = 10 * time.Second
+// queryTimeout bounds the observation of one broker, including a connection through SSH.
+const queryTimeout = 6 * time.Second
 
 // A sample has up to maxIntervals intervals of at least minInterval, so that a log that shrinks in one of them is still
 // measured by the others.
@@ -45,8 +38,8 @@ const (
 )
 
 // Measure observes all partitions for a duration. It fails only if there is no metadata or ctx is canceled.
-func Measure(ctx context.Context, s *opsconn.Session, duration time.Duration) (Sample, error) {
-	view, err := s.AnyMetadata(ctx)
+func Measure(ctx context.Context, s reassign.Conn, duration time.Duration) (Sample, error) {
+	view, err := s.View(ctx)
 	if err != nil {
 		return Sample{}, err
 	}
@@ -68,26 +61,31 @@ func Measure(ctx context.Context, s *opsconn.Session, duration time.Duration) (S
 			groups.Go(func() { later, sample.GroupsErr = committed(ctx, s, sample.View) })
 		}
 		if complete := observe(ctx, s, view, &meter); !complete && intervals > 1 {
-			if fresh, err := s.AnyMetadata(ctx); err == nil { // leaders may have changed
+			if fresh, err := s.View(ctx); err == nil { // leaders may have changed
 				view = fresh
 			}
 		}
 	}
 	groups.Wait()
-	sample.Rates = meter.Rates(earlier, later)
+	sample.Rates = map[rawrequest.Partition]Rate{}
+	for partition, rate := range meter.Rates(earlier, later) {
+		sample.Rates[partition] = Rate(rate)
+	}
 	return sample, ctx.Err()
 }
 
 // observe adds the logs of all leaders to meter, and reports whether none is missing.
-func observe(ctx context.Context, s *opsconn.Session, view cluster.View, meter *throughput.Meter) (complete bool) {
+func observe(ctx context.Context, s reassign.Conn, view cluster.View, meter *throughput.Meter) (complete bool) {
 	led, missing := map[int32][]rawrequest.Partition{}, 0
 	for _, p := range view.Partitions {
 		if !p.Offline() {
 			led[p.Leader], missing = append(led[p.Leader], p.Key()), missing+1
 		}
 	}
-	responses, _ := opsconn.QueryAll(ctx, s, view.Brokers, func(id int32, b *sarama.Broker) (map[rawrequest.Partition]throughput.Log, error) {
-		return throughput.Observe(b, s.Config().Version, id, led[id])
+	ctx, cancel := timeout.Limit(ctx, queryTimeout)
+	defer cancel()
+	responses, _ := adminapi.QueryAll(ctx, s.Access().Config(ctx), view.Brokers, func(id int32, b *sarama.Broker) (map[rawrequest.Partition]throughput.Log, error) {
+		return throughput.Observe(b, s.Access().Version, id, led[id])
 	})
 	for _, logs := range responses {
 		meter.Add(logs)
@@ -97,14 +95,11 @@ func observe(ctx context.Context, s *opsconn.Session, view cluster.View, meter *
 }
 
 // committed returns the offsets of all groups whose coordinators respond.
-func committed(ctx context.Context, s *opsconn.Session, view cluster.View) (throughput.Commits, error) {
-	all, failed := s.Groups(ctx, view).ReadAll(ctx)
+func committed(ctx context.Context, s reassign.Conn, view cluster.View) (throughput.Commits, error) {
+	all, failed := opsconn.Groups(ctx, s.Access(), view).ReadAll(ctx)
 	var errs []error
 	for _, id := range slices.Sorted(maps.Keys(failed)) {
 		errs = append(errs, fmt.Errorf("broker %d: %w", id, failed[id]))
 	}
 	return throughput.CommitsOf(all), errors.Join(errs...)
 }
-
-// Format formats bytes per second, as in "1.5 MiB/s".
-func Format(bytes float64) string { return table.Bytes(int64(bytes+0.5)) + "/s" }

@@ -3,7 +3,6 @@
 package table
 
 import (
-	"fmt"
 	"io"
 	"os"
 	"strings"
@@ -165,18 +164,8 @@ func (t *Table) widths() []int {
 	return widths
 }
 
-// Seconds formats a duration in seconds for display, such as "0.4 s", "12 min", "3 h" or "5 d".
-func Seconds(s float64) string {
-	switch {
-	case s < 60:
-		return fmt.Sprintf("%.1f s", s)
-	case s < 2*3600:
-		return fmt.Sprintf("%.0f min", s/60)
-	case s < 2*24*3600:
-		return fmt.Sprintf("%.0f h", s/3600)
-	}
-	return fmt.Sprintf("%.0f d", s/86400)
-}
-
 // Bytes formats a size in binary units, such as "512 MiB" or "3.2 GiB".
 func Bytes(n int64) string { return phrase.Bytes(n) }
+
+// Seconds formats a duration in seconds, such as "0.4 s" or "12 min".
+func Seconds(s float64) string { return phrase.Seconds(s) }

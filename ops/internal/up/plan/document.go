@@ -16,6 +16,7 @@ import (
 	"weir/provision/component/catalog"
 	"weir/provision/fleet"
 	"weir/provision/kafka/data/expiry"
+	"weir/provision/kafka/procedure/reassign"
 	"weir/provision/machine"
 	"weir/provision/workstation/runlog"
 )
@@ -29,7 +30,11 @@ type Document struct {
 	// order of this list. Resources of the same type are changed concurrently.
 	Resources []Resource `json:"resources"`
 	// Drain is set if up first moves the replicas off brokers that leave.
-	Drain *Drain `json:"drain,omitempty"`
+	Drain *reassign.Proposal `json:"drain,omitempty"`
+	// Rebalance is set if up offers to move replicas to new brokers.
+	Rebalance *reassign.Proposal `json:"rebalance,omitempty"`
+	// PhasesDue is true if the update has work besides the changes, such as the cleanup after an interrupted reassignment.
+	PhasesDue bool `json:"-"`
 	// Expiries lists the topics with records whose retention the changes shorten.
 	Expiries []expiry.Expiry `json:"expiries,omitempty"`
 	// Away lists the cluster's unreachable machines. It is unknown whether they need changes.
@@ -100,13 +105,21 @@ func (o Operation) String() string { return o.Type + " " + o.Name }
 
 // Compose builds a document from the engine's operations and the provider's plans.
 func Compose(stack string, operations []Operation, entries []runlog.Entry) Document {
+	announced := len(operations)
+	operations = slices.DeleteFunc(slices.Clone(operations), func(o Operation) bool { return catalog.IsPhase(o.Type) })
+	d := Document{Stack: stack, Resources: []Resource{}, Changes: len(operations) > 0, PhasesDue: announced > len(operations)}
 	plans := map[string]runlog.Plan{} // keyed by planKey
 	for _, e := range entries {
-		if e.Plan != nil {
+		switch {
+		case e.Plan == nil:
+		case e.Plan.Drain != nil:
+			d.Drain = e.Plan.Drain
+		case e.Plan.Rebalance != nil:
+			d.Rebalance = e.Plan.Rebalance
+		default:
 			plans[planKey(e.Resource, e.Plan.Removal)] = *e.Plan
 		}
 	}
-	d := Document{Stack: stack, Resources: []Resource{}, Changes: len(operations) > 0}
 	for _, o := range operations {
 		plan, ok := plans[planKey(o.String(), o.Action == Remove)]
 		if !ok {

@@ -20,13 +20,14 @@ import (
 // file unless all is true, because a first installation has about 800 lines.
 func Write(to io.Writer, d Document, style table.Style, all bool) error {
 	w := writer{style: style, seen: map[string]string{}, all: all}
-	w.out.WriteString(d.Drain.text(style))
+	w.out.WriteString(drainText(d.Drain, style))
 	w.summary(d)
-	w.out.WriteString(d.Drain.movesText(style))
+	w.out.WriteString(movesText(d.Drain, style))
 	for _, r := range d.Resources {
 		w.out.WriteString("\n")
 		w.resource(r)
 	}
+	w.out.WriteString(rebalanceText(d.Rebalance, style))
 	if w.short {
 		w.out.WriteString("\n" + style.Faint("use --diff to show the contents of new files") + "\n")
 	}
@@ -47,7 +48,7 @@ func WriteMarkdown(to io.Writer, d Document, all bool) error {
 		out.WriteString("`ops up` would fail without making any changes:\n\n" + markdown.Fenced(d.Error))
 	}
 	if d.Error == "" || len(d.Resources) > 0 {
-		out.WriteString(markdown.Fenced(d.Drain.text(table.Style{}) + short.String()))
+		out.WriteString(markdown.Fenced(drainText(d.Drain, table.Style{}) + short.String()))
 	}
 	for _, w := range d.Warnings {
 		out.WriteString(markdown.Fenced("warning: " + w))

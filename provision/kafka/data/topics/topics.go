@@ -33,8 +33,8 @@ const readyTimeout = 2 * time.Minute
 // Topic is a declared topic.
 type Topic struct {
 	kafka.Topic
-	// Another replication factor is refused, unless ops reassigns the topic after this run, or KeepsFactor accepts it with a warning.
-	ReassignsLater, KeepsFactor bool
+	// Another replication factor is refused, unless the caller reassigns the topic after Apply, or KeepsFactor accepts it with a warning.
+	Reassigns, KeepsFactor bool
 	// Applied is the previous declaration, or nil for the first one.
 	Applied *kafka.Topic
 	// RequireConfirmation requires consent for every expiry of records, and not only for an unwritten one.
@@ -47,7 +47,7 @@ type Topic struct {
 // Plan is the change of an existing topic.
 type Plan struct {
 	kafka.TopicChange
-	// Steps describes the change, and Later the reassignment that follows the run.
+	// Steps describes the change, and Later the reassignment that follows it.
 	Steps, Later []machine.Step
 }
 
@@ -56,10 +56,10 @@ func (t Topic) Plan(current kafka.Topic) (p Plan) {
 	want := t.KeepingRestore(current)
 	switch from, to := current.ReplicationFactor, want.ReplicationFactor; {
 	case from == to:
-	case t.ReassignsLater:
+	case t.Reassigns:
 		want.ReplicationFactor, p.Later = from, []machine.Step{{
 			Phase: machine.Finish, Action: machine.Change, Kind: machine.Replicas, Target: t.Name,
-			Detail: fmt.Sprintf("replication factor %d to %d, by a throttled reassignment after all other changes", from, to),
+			Detail: fmt.Sprintf("replication factor %d to %d, by a throttled reassignment", from, to),
 		}}
 	case t.KeepsFactor:
 		want.ReplicationFactor = from

@@ -35,6 +35,8 @@ type Change struct {
 	Previous []kafka.Declaration
 	// Departures lists the machines that the change leaves.
 	Departures departure.List
+	// PlannedDrain lists the brokers whose drain a preview has planned. The update drains them before it builds its guard.
+	PlannedDrain []int32
 	Consent
 	// RequireConfirmation requires consent for every expiry of records, and not only for an unwritten one.
 	RequireConfirmation bool
@@ -59,8 +61,6 @@ type Change struct {
 
 // Consent holds the user's confirmations for one run.
 type Consent struct {
-	// AssumeDrained lists brokers that a preview treats as empty, because they are drained before the change.
-	AssumeDrained []int32
 	// AcceptDataLoss lists the topics whose last replicas may be lost along with a broker's data.
 	AcceptDataLoss []string
 	// ExpireRecords lists the topics whose records the change may expire.
@@ -203,7 +203,7 @@ func (c Change) roll() (restartgate.Roll, func(context.Context), error) {
 		for _, b := range old.Brokers {
 			departs, replaced := LosesOnlyBroker(spec, b)
 			if l, ok := leaving[b.Machine]; ok || departs {
-				leavers[b.Machine] = restartgate.DepartingBroker{ID: b.ID, Address: old.ClientAddress(b), Replaced: l.Replaced || replaced, AssumeDrained: slices.Contains(c.AssumeDrained, b.ID)}
+				leavers[b.Machine] = restartgate.DepartingBroker{ID: b.ID, Address: old.ClientAddress(b), Replaced: l.Replaced || replaced, DrainPlanned: slices.Contains(c.PlannedDrain, b.ID)}
 			}
 		}
 	}

@@ -33,8 +33,8 @@ type DepartingBroker struct {
 	Down bool
 	// NeverCreated is true if only an interrupted update declared the node, and its machine has no trace of it.
 	NeverCreated bool
-	// AssumeDrained is true in a preview if the broker will be drained before the change.
-	AssumeDrained bool
+	// DrainPlanned is true in a preview if the broker will be drained before the change.
+	DrainPlanned bool
 }
 
 const (
@@ -129,7 +129,7 @@ func (r Roll) checkDrained(v cluster.View, unreachable []string) error {
 	for _, machine := range slices.Sorted(maps.Keys(r.Leaving)) {
 		l := r.Leaving[machine]
 		held := v.With(func(p cluster.Partition) bool { return slices.Contains(p.Replicas, l.ID) && !p.OfReceipt() })
-		if l.Replaced || l.AssumeDrained || len(held) == 0 {
+		if l.Replaced || l.DrainPlanned || len(held) == 0 {
 			continue
 		}
 		var names []string

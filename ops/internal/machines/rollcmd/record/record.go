@@ -1,34 +1,16 @@
 // Package record stores the unfinished rolling restarts on the cluster's machines, so that any workstation can resume them.
-//
-// Every reachable machine gets a copy, and the newest copy is valid. A finished rolling restart leaves a record without it,
-// which supersedes the copy on a machine that was down.
 package record
 
 import (
-	"bytes"
 	"context"
-	_ "embed"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"regexp"
 	"slices"
 	"time"
 
+	"weir/provision/fleet/replicated"
 	"weir/provision/remote"
-	"weir/provision/remote/parallel"
-	"weir/provision/remote/timeout"
 	"weir/provision/workstation/runlog"
-)
-
-//go:embed record.sh
-var script string
-
-const (
-	// maxBytes limits a record. A rolling restart takes about 100 bytes for each machine.
-	maxBytes = 1 << 20
-	// requestTimeout limits reading or writing the copies. It allows for an SSH handshake with a busy machine.
-	requestTimeout = 10 * time.Second
 )
 
 // Record lists the unfinished rolling restarts of a cluster, newest first.
@@ -70,16 +52,8 @@ type Store struct {
 
 // Read returns the rolling restarts that can be resumed. It ignores unreachable machines and invalid copies.
 func (s Store) Read(ctx context.Context) Record {
-	ctx, cancel := timeout.Limit(ctx, requestTimeout)
-	defer cancel()
 	newest := Record{Cluster: s.Cluster}
-	for _, r := range parallel.Map(s.Machines, func(machine string) (r Record) {
-		result, err := s.Run(ctx, machine, remote.Script{Step: "read the record of rolling restarts", Root: true, Limit: maxBytes, Text: "action=read\n" + script})
-		if err != nil || json.Unmarshal(result.Stdout, &r) != nil {
-			return Record{}
-		}
-		return r
-	}) {
+	for _, r := range s.file().Read(ctx) {
 		if r.Cluster == s.Cluster && r.Updated.After(newest.Updated) {
 			newest = r
 		}
@@ -140,21 +114,13 @@ func (s Store) Finish(ctx context.Context, rolls []Roll) error {
 
 // write fails only if no machine stores the record.
 func (s Store) write(ctx context.Context, r Record) error {
-	ctx, cancel := timeout.Limit(ctx, requestTimeout)
-	defer cancel()
-	if r.Updated = r.Updated.Add(time.Millisecond); s.Now().After(r.Updated) {
-		r.Updated = s.Now()
+	r.Updated = replicated.After(r.Updated, s.Now())
+	if _, err := s.file().Write(ctx, r); err != nil {
+		return fmt.Errorf("cannot record the rolling restart on any machine: %w", err)
 	}
-	text, err := json.Marshal(r)
-	if err != nil {
-		return err
-	}
-	errs := parallel.Map(s.Machines, func(machine string) error {
-		_, err := s.Run(ctx, machine, remote.Script{Step: "write the record of rolling restarts", Root: true, Stdin: bytes.NewReader(text), Text: "action=write\n" + script})
-		return err
-	})
-	if slices.Contains(errs, nil) {
-		return nil
-	}
-	return fmt.Errorf("cannot record the rolling restart on any machine: %w", errors.Join(errs[:min(1, len(errs))]...))
+	return nil
+}
+
+func (s Store) file() replicated.File[Record] {
+	return replicated.File[Record]{Name: "roll.json", Subject: "rolling restarts", Machines: s.Machines, Run: s.Run}
 }
