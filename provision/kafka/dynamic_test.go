@@ -53,3 +53,11 @@ func TestDynamic_ExcludesStaticSettings(t *testing.T) {
 		t.Errorf("got %v for a version that takes nothing while it runs", old)
 	}
 }
+
+func TestValidateDynamic_AllowsManagedKeys(t *testing.T) {
+	for name, value := range map[string]string{"ssl.keystore.location": "/etc/key.p12", "advertised.listeners": "PLAINTEXT://a:9092", "listeners": "PLAINTEXT://:9092"} {
+		if got := kafka.ValidateDynamic(kafka.Spec{Version: "3.9.2"}, name, value); len(got) > 0 {
+			t.Errorf("%s: got %v, want no problem", name, got)
+		}
+	}
+}

@@ -9,7 +9,6 @@ import (
 
 	"weir/provision/kafka/configdef"
 	"weir/provision/machine/layout"
-	"weir/provision/machine/properties"
 	"weir/provision/machine/systemd"
 	"weir/provision/problem"
 	"weir/provision/release/plugin"
@@ -67,11 +66,11 @@ func validateSettings(s Spec, p *problem.List) {
 }
 
 // ValidateDynamic returns the problems that [Validate] would find if a dynamic setting were in the stack file. s needs only the version,
-// the mode, the controllers, the heap and the JVM options. The heap is empty if it is unknown.
+// the mode, the controllers, the heap and the JVM options. The heap is empty if it is unknown. Keys that weir manages are allowed,
+// because Kafka reloads a key store only when such a key is set.
 func ValidateDynamic(s Spec, name, value string) (p problem.List) {
 	s.Config = map[string]string{cleanerBufferKey: "1048576"} // the heap may rely on a buffer below the default
 	s.Config[name] = value
-	properties.Check("config", s.Config, managedKeyHint, &p)
 	validateSettings(s, &p)
 	return p
 }
