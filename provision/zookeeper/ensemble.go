@@ -198,7 +198,10 @@ func checkRoles(results []ProbeResult) health.Findings {
 	var leaders []string
 	for _, a := range results {
 		subject := "zookeeper on " + a.Member.Machine
-		if !a.IsServing() {
+		if remote.Refused(a.Err) && !errors.As(a.Err, new(*remote.ConnectError)) { // the normal state during a start
+			f.Add(subject, "", "not listening")
+			continue
+		} else if !a.IsServing() {
 			f.Add(subject, "the member to be serving requests", "%v", a.Err)
 			continue
 		}
@@ -214,7 +217,7 @@ func checkRoles(results []ProbeResult) health.Findings {
 			f.Add(subject, fmt.Sprintf("id %d", a.Member.ID), "id %d", a.Status.ID)
 		}
 	}
-	if len(results) > 1 && len(leaders) != 1 {
+	if len(results) > 1 && len(leaders) != 1 && slices.ContainsFunc(results, ProbeResult.IsServing) {
 		f.Add("zookeeper", "exactly one leader", "%d leaders%s", len(leaders), on(leaders))
 	}
 	return f

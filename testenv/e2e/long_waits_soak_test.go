@@ -129,5 +129,5 @@ pid=$(systemctl show --property=MainPID --value weir-kafka.service)
 timeout 120 sh -c "until grep -qs '^log-rec' /proc/$pid/task/*/comm; do sleep 0.02; done"
 timeout 120 runuser -u weir-kafka -- sh -c "until read -r _ n </proc/$pid/io && [ \$n -ge 16777216 ]; do sleep 0.005; done"
 kill -STOP "$pid"`)
-	wantAll(t, c.run(t, 1, "roll --only k-1 --timeout 40s --yes"), "no progress for 40s: log recovery of broker 3 on k-3: ", "MiB so far")
+	wantAll(t, c.run(t, 1, "roll --only k-1 --timeout 40s --yes"), "no progress for 40s: log loading of broker 3 on k-3: ", "MiB so far")
 }

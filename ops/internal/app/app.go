@@ -71,7 +71,7 @@ func NewConsole(in io.Reader, out, errOut io.Writer) *ui.Console {
 	return &ui.Console{
 		In: in, Interactive: IsTerminal(in), Out: out, Err: errOut,
 		OutStyle: table.StyleOf(out, os.Getenv), ErrStyle: table.StyleOf(errOut, os.Getenv),
-		Live: IsTerminal(errOut), Now: time.Now,
+		Live: IsTerminal(errOut), Columns: func() int { return ui.ColumnsOf(errOut) }, Now: time.Now,
 	}
 }
 

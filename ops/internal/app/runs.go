@@ -236,25 +236,43 @@ func endOf(err error, interrupted bool, took time.Duration) *runlog.End {
 // RunInProgress describes the run that is currently changing the cluster, or returns "". Runs of the commands
 // in except are ignored.
 func (a *App) RunInProgress(except ...string) string {
+	r, found := a.activeRun(except...)
+	if !found {
+		return ""
+	}
+	started := "started by " + r.Who + " at " + r.Started.Local().Format(time.TimeOnly)
+	if r.Command == runlog.PulumiCommand { // the PID is the provider's, which the user must not kill
+		return fmt.Sprintf("%s is still running (%s)", r.Command, started)
+	}
+	return fmt.Sprintf("`ops %s` is still running (%s, pid %d)", r.Command, started, r.PID)
+}
+
+// RunHint returns the next step while a run is in progress, or "".
+func (a *App) RunHint() string {
+	r, found := a.activeRun()
+	if !found {
+		return ""
+	}
+	return "follow its progress with `ops runs show " + r.ID + "`; if it is waiting for one of the problems below, fix that problem, " +
+		"or stop the run with Ctrl-C in its terminal and repeat it later"
+}
+
+func (a *App) activeRun(except ...string) (_ runlog.Run, found bool) {
 	logs, _, err := a.RunLogs()
 	if err != nil {
-		return ""
+		return runlog.Run{}, false
 	}
 	runs, err := logs.Runs()
 	if err != nil {
-		return "" // ops runs reports problems with the log
+		return runlog.Run{}, false // ops runs reports problems with the log
 	}
 	for _, r := range runs {
 		ignored := slices.ContainsFunc(except, func(command string) bool { return strings.HasPrefix(r.Command+" ", command+" ") })
 		if r.Outcome == runlog.Running && r.ID != a.run && !ignored {
-			command := "`ops " + r.Command + "`"
-			if r.Command == runlog.PulumiCommand {
-				command = r.Command
-			}
-			return fmt.Sprintf("%s is still running (started by %s at %s, pid %d)", command, r.Who, r.Started.Local().Format(time.TimeOnly), r.PID)
+			return r, true
 		}
 	}
-	return ""
+	return runlog.Run{}, false
 }
 
 // RunLogs returns the directory of the run logs and the stack name used in them. With an inventory file, the

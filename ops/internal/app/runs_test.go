@@ -3,6 +3,7 @@ package app
 import (
 	"errors"
 	"io"
+	"strings"
 	"testing"
 	"time"
 
@@ -99,5 +100,20 @@ func TestCheckNoRun_IgnoresOnlyReassignments(t *testing.T) {
 		if err := log.Close(); err != nil {
 			t.Fatal(err)
 		}
+	}
+}
+
+func TestRunInProgress_OfPulumi(t *testing.T) {
+	p := drive.Project{Root: t.TempDir()}
+	t.Setenv("WEIR_ROOT", p.Root)
+	log, err := p.Runs("prod").Begin(runlog.Begin{Command: runlog.PulumiCommand, Who: "anna", PID: 4711}, time.Now)
+	if err := errors.Join(err, newfile.Write(p.Root+"/Pulumi.yaml", []byte("name: weir\nruntime: go\n"), 0o644)); err != nil {
+		t.Fatal(err)
+	}
+	defer log.Close()
+	a := &App{Stack: "prod"}
+	run, found := a.activeRun()
+	if got := a.RunInProgress() + a.RunHint(); !found || strings.Contains(got, "pid 4711") || !strings.Contains(got, "runs show "+run.ID) || !strings.Contains(got, "Ctrl-C") {
+		t.Errorf("got %q, want the run's id and a way to stop it, but not the provider's PID", got)
 	}
 }

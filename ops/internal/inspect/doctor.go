@@ -78,7 +78,7 @@ func (a commands) diagnose(ctx context.Context) doctor.Report {
 	r.Files(cluster, made)
 	run := a.RunInProgress()
 	if run != "" {
-		r.Advise("stack", "run", run, "wait for the run to finish, then check again; follow its progress with `ops runs show last`")
+		r.Advise("stack", "run", run, a.RunHint())
 	} else if logs, _, err := a.RunLogs(); err == nil && app.UnfinishedCommand(logs) == "down" {
 		r.Advise("stack", "run", "the last `ops down` did not finish", "run `ops up` to restore the cluster, or `ops down` to finish removing it")
 		r.RequireUpdate()

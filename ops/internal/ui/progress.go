@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 	"time"
+	"unicode/utf8"
 
 	"github.com/pulumi/pulumi/sdk/v3/go/auto/events"
 	"github.com/pulumi/pulumi/sdk/v3/go/common/apitype"
@@ -219,7 +220,37 @@ func (p *Progress) step(who, what string) {
 	}
 }
 
+// timeWidth is the width of the elapsed time and the spaces around the name.
+const timeWidth = 9
+
+// wrap breaks a message that starts at a column into lines of a width. It keeps one that has a command, so that it can be copied.
+func wrap(text string, column, width int) string {
+	if width <= column || strings.Contains(text, "ops ") || strings.Contains(text, "`") {
+		return text
+	}
+	var out strings.Builder
+	at := column
+	for i, word := range strings.Split(text, " ") {
+		length := utf8.RuneCountInString(styleCode.ReplaceAllString(word, ""))
+		if i > 0 && at+1+length > width {
+			at = max(0, min(column, width-length))
+			out.WriteString("\n" + strings.Repeat(" ", at))
+		} else if i > 0 {
+			at++
+			out.WriteByte(' ')
+		}
+		at += length
+		out.WriteString(word)
+	}
+	return out.String()
+}
+
+var styleCode = regexp.MustCompile(`\x1b\[[\d;]*m`)
+
 func (p *Progress) show(who, what string) {
+	if p.console.Columns != nil {
+		what = wrap(what, timeWidth+max(nameWidth, len(who)), p.console.Columns())
+	}
 	p.console.line(fmt.Sprintf("%s %-*s %s", p.console.ErrStyle.Faint(fmt.Sprintf("%7s", short(p.Elapsed()))), nameWidth, who, what))
 }
 

@@ -157,3 +157,19 @@ func TestProgress_RetainedTopicIsNotReportedAsDeleted(t *testing.T) {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}
 }
+
+func TestProgress_FitsTheTerminal(t *testing.T) {
+	const columns, command = 60, "to find out why the broker has stopped, run ops logs --stack production m1"
+	var out strings.Builder
+	p := (&ui.Console{Err: &out, Live: true, Columns: func() int { return columns }, Now: time.Now}).NewProgress()
+	message := "create /etc/systemd/system/weir-kafka.service" + strings.Repeat(" and more", 20)
+	p.Step("m1", message)
+	for line := range strings.SplitSeq(out.String(), "\n") {
+		if len(line) > columns {
+			t.Errorf("got %q, want at most %d columns", line, columns)
+		}
+	}
+	if p.Step("m1", command); !strings.Contains(strings.Join(strings.Fields(out.String()), " "), message) || !strings.Contains(out.String(), command) {
+		t.Errorf("got %q, want every word, and the command on one line", out.String())
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/signal"
 	"syscall"
@@ -67,6 +68,14 @@ func Foreground() bool {
 	defer tty.Close()
 	group, err := unix.IoctlGetInt(int(tty.Fd()), unix.TIOCGPGRP)
 	return err == nil && group == unix.Getpgrp()
+}
+
+// ColumnsOf returns the current width of a terminal, or 0 for any other writer.
+func ColumnsOf(w io.Writer) (columns int) {
+	if f, isFile := w.(*os.File); isFile {
+		columns, _, _ = term.GetSize(int(f.Fd()))
+	}
+	return max(0, columns)
 }
 
 // size returns the terminal's size, or 80x24 if it is unknown.

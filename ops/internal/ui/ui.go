@@ -36,6 +36,8 @@ type Console struct {
 	OutStyle, ErrStyle table.Style
 	// Live is true if a user is watching Err, which enables step-by-step progress.
 	Live bool
+	// Columns, if set, returns the width of Err, or 0 unless it is a terminal.
+	Columns func() int
 	// Now returns the current time.
 	Now func() time.Time
 	// ExpandCommands, if set, rewrites the commands in a message into the form that the user should type.

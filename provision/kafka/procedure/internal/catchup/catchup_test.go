@@ -86,6 +86,12 @@ func TestMetadata(t *testing.T) {
 	})
 }
 
+func TestRecovery_OmitsCleanStart(t *testing.T) {
+	if got := bytesRead(t.Context(), remotetest.New("a").On(remotetest.Any(), remotetest.Stdout("5000000\n"))); got != nil {
+		t.Errorf("got %v, want no progress item", got)
+	}
+}
+
 func TestRecovery_NeedsNoBroker(t *testing.T) {
 	on := map[string]remote.Runner{
 		"a": remotetest.New("a").On(remotetest.Any(), remotetest.Stdout(strconv.Itoa(3*readStep+1000)+"\n")),
@@ -97,8 +103,8 @@ func TestRecovery_NeedsNoBroker(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantWork(t, report.Work, map[string]map[string]progress.Item{
-		"log recovery of broker 1 on a": {"logs": {Done: 3 * readStep, Total: progress.NoTotal}},
-		"log recovery of broker 3 on c": {"logs": {Unknown: true}},
+		"log loading of broker 1 on a": {"logs": {Done: 3 * readStep, Total: progress.NoTotal}},
+		"log loading of broker 3 on c": {"logs": {Unknown: true}},
 	})
 }
 

@@ -37,7 +37,7 @@ func (n Nodes) recovery(ctx context.Context) (report progress.Report, _ error) {
 	for i, items := range parallel.Map(ids, func(id int32) map[string]progress.Item { return bytesRead(ctx, n.On[n.Machines[id]]) }) {
 		if items != nil {
 			report.Work = append(report.Work, progress.Work{
-				Name: "log recovery of " + n.name("broker", ids[i]), Items: items,
+				Name: "log loading of " + n.name("broker", ids[i]), Items: items,
 				Hint: "check the broker's log with " + n.logsCommand(ids[i]) + ", and its disks with `ops doctor`",
 			})
 		}
@@ -62,7 +62,7 @@ func bytesRead(ctx context.Context, on remote.Runner) map[string]progress.Item {
 		return map[string]progress.Item{"logs": {Unknown: true}}
 	}
 	read, err := strconv.ParseInt(strings.TrimSpace(string(out.Stdout)), 10, 64)
-	if err != nil || read < 0 {
+	if err != nil || read < readStep { // a clean start uses the same threads, but reads little
 		return nil
 	}
 	return map[string]progress.Item{"logs": {Done: read - read%readStep, Total: progress.NoTotal}}
