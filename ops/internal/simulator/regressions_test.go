@@ -278,11 +278,11 @@ func TestReplacement_UninstallsOldNodeBeforeFormattingSuccessor(t *testing.T) {
 	}
 }
 
-func TestUncleanElection_CordonPreventsChoosingFullestReplica(t *testing.T) {
+func TestUncleanElection_CordonedLostBrokerLeaves(t *testing.T) {
 	s := newDiskScenario(t, "four:5")
 	s.must("remove up@2 stop:m2 wait stop-all empty:m4 revert up wait")
-	if message := s.ops("topic elect --unclean --yes", interruption{}); !strings.Contains(message, "replace that broker") || s.traced("after an unclean election") {
-		s.fatalf("got %q, want a hint and no election", message)
+	if message := s.ops("topic elect --unclean --yes", interruption{}); message != "" || !s.traced("after an unclean election") || !strings.Contains(s.ended.output, "broker 4 leaves") {
+		s.fatalf("got %q, want an election without broker 4", message)
 	}
 }
 

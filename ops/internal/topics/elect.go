@@ -1,13 +1,16 @@
 package topics
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/IBM/sarama"
 	"github.com/cenkalti/backoff/v5"
 	"github.com/spf13/cobra"
 
@@ -153,7 +156,7 @@ func (a commands) electUnclean(ctx context.Context, s *opsconn.Session, admin *c
 		if err := a.cleanUpReassignment(ctx, s); err != nil {
 			a.Console.Warn("cannot clean up after an earlier reassignment: " + err.Error())
 		}
-		if err := admin.ElectUnclean(ctx, elect); err != nil {
+		if err := a.electWithoutLostBrokers(ctx, admin, view, elect); err != nil {
 			return err
 		}
 		if err := rollout.Wait(ctx, timeout.Scaled(ctx, topicTimeout), func(ctx context.Context) error { return checkLeaders(ctx, admin, elect) }, nil); err != nil {
@@ -162,6 +165,37 @@ func (a commands) electUnclean(ctx context.Context, s *opsconn.Session, admin *c
 		fmt.Fprintf(a.Console.Out, "%s back online\n", phrase.Count(len(elect), "partition"))
 		return unrecoverable
 	})
+}
+
+// electWithoutLostBrokers runs the elections. Kafka rejects an assignment with a cordoned broker, and only that broker can lift its
+// cordon. If it is down and the new leader must be moved to the front, it therefore has to leave the partition.
+func (a commands) electWithoutLostBrokers(ctx context.Context, admin *cluster.Admin, view cluster.View, elect []cluster.Partition) error {
+	if err := admin.ElectUnclean(ctx, elect); !errors.Is(err, sarama.ErrInvalidReplicaAssignment) {
+		return err
+	}
+	for _, p := range elect {
+		err := admin.ElectUnclean(ctx, []cluster.Partition{p})
+		for _, lost := range p.Replicas {
+			if errors.Is(err, sarama.ErrInvalidReplicaAssignment) && !view.Registered(lost) {
+				err = a.electWithout(ctx, admin, p, lost, err)
+			}
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// electWithout removes a broker from a partition, and elects its leader. It returns rejection if Kafka rejects that assignment too.
+func (a commands) electWithout(ctx context.Context, admin *cluster.Admin, p cluster.Partition, lost int32, rejection error) error {
+	p.Replicas = append([]int32{p.Leader}, slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return id == lost || id == p.Leader })...)
+	if results, err := admin.Reorder(ctx, []cluster.Partition{p}); err != nil || results.Err() != nil {
+		return cmp.Or(err, rejection)
+	}
+	a.Console.Warn(fmt.Sprintf("broker %d leaves %s, because it is down, and cordoned or unregistered; to add a replica later, run `ops topic reassign %s --replication-factor %d`",
+		lost, p, p.Topic, len(p.Replicas)+1))
+	return admin.ElectUnclean(ctx, []cluster.Partition{p})
 }
 
 // leadersTimeout exceeds the session timeout of a dead broker: 18 s with ZooKeeper

@@ -21,7 +21,7 @@ import (
 // unitTimeout keeps a machine that is down from delaying a change for long.
 const unitTimeout = 5 * time.Second
 
-// Store returns the access to the dynamic settings that needs no broker. A client's session has none.
+// Store returns the access to the dynamic settings that needs no broker. A client's session has no such access.
 func Store(s *opsconn.Session) reconfigure.Store {
 	store := reconfigure.Store{Access: s.Access()}
 	if !s.IsClient() {
