@@ -19,7 +19,7 @@ import (
 	"weir/provision/workstation/runlog"
 )
 
-// RebuildGaps offers to rebuild the in-sync replicas that are missing records, one broker at a time. It is a step of a logged run.
+// RebuildGaps offers to rebuild the replicas that are missing records or files, one broker at a time. It is a step of a logged run.
 func RebuildGaps(ctx context.Context, a *app.App, s *opsconn.Session, consent *app.Consent) error {
 	if s.RequireFeature(app.AdminFeatures) != nil {
 		return nil
@@ -31,24 +31,24 @@ func RebuildGaps(ctx context.Context, a *app.App, s *opsconn.Session, consent *a
 	defer gates.Close()
 	limited, cancel := timeout.Limit(ctx, app.ReadTimeout)
 	defer cancel()
-	gaps, err := reclaim.Gaps(limited, gates.Admin)
+	defects, err := reclaim.FindDefects(limited, s, gates.Admin)
 	if err != nil && !consent.DryRun { // before the repair, the brokers may be down
 		a.Console.Warn("cannot compare the replicas with their leaders: " + err.Error())
 	}
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(gates.Brokers)) {
-		own := gaps.With(func(g cluster.Gap) bool { return g.Broker == gates.Brokers[name] })
+		own := defects.Of(gates.Brokers[name])
 		if len(own) == 0 {
 			continue
 		}
 		what := "restart the broker on " + name + " to rebuild " + phrase.Count(len(own), "replica")
-		a.Console.Warn(own.String() + "; the repair must " + what)
+		a.Console.Warn(defects.Describe(gates.Brokers[name]) + "; the repair must " + what)
 		yes, err := a.Confirm(consent, what)
 		if yes {
 			err = rebuildGapsOf(ctx, a, reclaim.Broker{Session: s, Gates: gates, Machine: name})
 		}
 		// A broker may be able to stop once a later one has been rebuilt.
-		if errs = append(errs, err); err != nil && !errors.Is(err, cluster.ErrGap) {
+		if errs = append(errs, err); err != nil && !errors.Is(err, cluster.ErrGap) && !errors.Is(err, reclaim.ErrNoSource) {
 			break
 		}
 	}
@@ -61,7 +61,7 @@ func rebuildGapsOf(ctx context.Context, a *app.App, b reclaim.Broker) error {
 		return err
 	}
 	defer lock.Release()
-	plan, err := b.PlanGaps(ctx)
+	plan, err := b.PlanDefects(ctx)
 	if err != nil || !plan.Restarts() {
 		return err
 	}

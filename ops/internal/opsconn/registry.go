@@ -89,6 +89,32 @@ func (s *Session) ControllerDisks() map[string]storage.Disk {
 	return all
 }
 
+// Node is a broker or a dedicated controller.
+type Node struct {
+	ID      int32
+	Machine string
+	Disk    storage.Disk
+}
+
+// Nodes returns the nodes whose directories are known, in the order of their machines.
+func (s *Session) Nodes() (all []Node) {
+	k := s.Cluster.Kafka
+	if k == nil {
+		return nil
+	}
+	brokers, controllers := s.BrokerDisks(), s.ControllerDisks()
+	for _, m := range s.Cluster.Machines {
+		if disk, has := brokers[m.Name]; has {
+			disk.Unit = k.Unit
+			all = append(all, Node{k.Brokers[m.Name], m.Name, disk})
+		}
+		if disk := controllers[m.Name]; disk.Dir != "" {
+			all = append(all, Node{k.Controllers.Members[m.Name], m.Name, disk})
+		}
+	}
+	return all
+}
+
 // Peers returns the listeners at which the Kafka nodes connect to each other.
 func (s *Session) Peers() peers.Network {
 	k, n := s.Cluster.Kafka, peers.Network{On: func(machine string) remote.Runner { return s.On(machine) }}

@@ -90,6 +90,11 @@ var hazardous = map[string]string{
 	"a dedicated cluster cannot be downgraded":         "dedicated:1 downgrade up refused=level",
 	"an upgrade is finalized only on request":          "plain:1 upgrade up ops_up_--yes succeeds prints=yes-finalize",
 
+	// Damaged files.
+	"a deleted segment is rebuilt before a restart":   "plain:1 deleted-segment:m3 roll fails=0.log_is_missing avoids=restart" + rebuildGaps + " roll succeeds",
+	"no replica is rebuilt from a damaged leader":     "plain:1 expire:m3 deleted-segment:m1 deleted-segment:m2 ops_repair_--yes_--no-verify fails=intact avoids=stopping",
+	"no voter stops while another has a damaged file": "plain:1 empty-quorum-state:m2 heap up fails=may_not_survive avoids=restart",
+
 	// In-sync replicas that are missing records.
 	"an emptied replica stays in maintenance":         "plain:1 ops_maintenance_enable_m3_--yes expire:m3" + disable + " refused=is_missing_records" + rebuildGaps + disable + " succeeds",
 	"the leader of an emptied replica keeps running":  "plain:1 expire:m3 ops_roll_--yes_--only=m2 fails=is_missing_offsets avoids=restart" + rebuildGaps + " roll succeeds",
@@ -111,6 +116,7 @@ var hazardous = map[string]string{
 
 	// Voters that the quorum cannot spare.
 	"no voter stops while another has no log":        "plain:1 delete-log:m2 ops_roll_--yes_--only=m1 fails=m2_is_running_without_its_data avoids=restart stop:m2 wait up roll succeeds",
+	"a fenced broker's vote counts":                  "plain:1 no-heartbeat:m2 stop:m3 wait" + rollAnyway + "_--only=m2 fails=other_voters avoids=restart",
 	"a voter without its log can restart":            "plain:1 delete-log:m2 ops_roll_--yes_--only=m2 succeeds roll succeeds",
 	"a role change checks the combined voters' data": "plain:1 colocated delete-log:m3 up fails=without_its_data avoids=remove_voter",
 	"a role change checks the former voters' data":   "dedicated:1 dedicated delete-log:m6 up fails=without_its_data avoids=remove_voter",

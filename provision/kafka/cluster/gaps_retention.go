@@ -62,7 +62,7 @@ func retainedBy(settings adminapi.ConfigResult) retained {
 	}
 }
 
-// readRetained describes some of a broker's replicas. It omits those that no longer exist.
+// readRetained describes some of a broker's replicas. It omits deleted replicas.
 func (a *Admin) readRetained(b *sarama.Broker, held []rawrequest.Partition) (map[rawrequest.Partition]retained, error) {
 	topics := map[string]retained{}
 	for _, p := range held {

@@ -8,7 +8,7 @@ import (
 )
 
 // Causes records the findings of the health checks that must be fixed before any service is started: broken connections,
-// frozen processes, and deleted topics, which a repair would recreate empty.
+// frozen processes, damaged files, and deleted topics, which a repair would recreate empty.
 func (r *Report) Causes(checks report.Report) {
 	for _, c := range checks.Checks {
 		for _, f := range ownFindings(c) {
@@ -19,6 +19,9 @@ func (r *Report) Causes(checks report.Report) {
 			case report.Disconnected:
 				r.add("cluster", "connections", Bad, f.Found, f.Next)
 				r.blocked = "restore the connections first, as described above"
+			case report.DamagedFile:
+				r.add("machine", f.Machine, Bad, f.Found, fixOf(f))
+				r.damaged = append(r.damaged, strings.Split(f.Machine, ", ")...)
 			case report.MissingTopic:
 				r.add("cluster", c.Name, Bad, f.Found, fixOf(f))
 			}
@@ -67,7 +70,7 @@ func ownFindings(c report.Result) []report.Finding {
 // explains reports whether a recorded problem is the same as a finding, or its likely cause.
 func (r *Report) explains(f report.Finding) bool {
 	switch f.Kind {
-	case report.Frozen, report.Disconnected, report.MissingTopic, report.OfflinePartition, report.UnfinishedRestore:
+	case report.Frozen, report.Disconnected, report.DamagedFile, report.MissingTopic, report.OfflinePartition, report.UnfinishedRestore:
 		return true
 	}
 	if f.Cause {

@@ -67,14 +67,13 @@ func (r *Report) crashFix(name string, dirs []string, cause string) string {
 	if slices.Contains(r.fullDisks, name) {
 		return freeDiskFirst
 	}
+	if slices.Contains(r.damaged, name) {
+		return "repair the damaged files first, as described above"
+	}
 	on := inventory.Machine{Name: name}
 	for _, dir := range dirs {
 		replica := regexp.MustCompile(` (` + regexp.QuoteMeta(path.Clean(dir)) + `/[\w.-]+-\d+)(?:/([\w.-]+))?(?: |$)`).FindStringSubmatch(cause)
-		switch {
-		case replica == nil:
-		case strings.Contains(strings.ToLower(cause), "denied"):
-			return "return the files to the broker's user with " + report.SSHTo(on, "chown -hR --reference="+remote.Quote(dir)+" "+remote.Quote(replica[1]))
-		case replica[2] == "leader-epoch-checkpoint" && !strings.Contains(replica[1], "/__cluster_metadata-"):
+		if replica != nil && replica[2] == "leader-epoch-checkpoint" && !strings.Contains(replica[1], "/__cluster_metadata-") {
 			file := replica[1] + "/" + replica[2]
 			return "the file holds no records, and Kafka writes a new one; move it aside with " + report.SSHTo(on, "mv "+remote.QuoteAll(file, file+".corrupt"))
 		}

@@ -13,10 +13,9 @@ func TestCrashFix(t *testing.T) {
 	}{
 		{Report{}, outOfMemory, "raise the service's heap"},
 		{Report{needsUpdate: true, UnappliedEdits: []string{"kafka.jvmOptions"}}, outOfMemory, "correct or revert its edits (kafka.jvmOptions)"},
-		{Report{}, "java.nio.file.AccessDeniedException: /data/orders-0/00000000000000000000.log", "chown -hR --reference=/data /data/orders-0"},
-		{Report{}, "java.io.FileNotFoundException: /data/orders-0/0.index (Permission denied)", "chown -hR --reference=/data /data/orders-0"},
+		{Report{damaged: []string{"m1"}}, "java.nio.file.AccessDeniedException: /data/orders-0/leader-epoch-checkpoint", "repair the damaged files first"},
 		{Report{}, "Error while reading checkpoint file /data/orders-0/leader-epoch-checkpoint", "mv /data/orders-0/leader-epoch-checkpoint "},
-		{Report{}, "java.nio.file.AccessDeniedException: /data/../etc/orders-0", "`ops repair`"},
+		{Report{}, "Error while reading checkpoint file /data/../etc/orders-0/leader-epoch-checkpoint", "`ops repair`"},
 		{Report{}, "", "`ops repair`"},
 	} {
 		if got := c.report.crashFix("m1", []string{"/data"}, c.cause); !strings.Contains(got, c.want) {

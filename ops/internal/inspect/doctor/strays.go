@@ -20,7 +20,8 @@ func (r *Report) Strays(ctx context.Context, s *opsconn.Session, machines []stat
 		if !slices.ContainsFunc(m.Services, func(v status.Service) bool { return v.Component == inventory.KafkaService && v.Load == "loaded" }) {
 			return nil, nil
 		}
-		return storage.BrokerDisk(s.On(m.Name), "", s.Cluster.Kafka.LogDirs(m.Name)).Strays(ctx)
+		all, err := storage.BrokerDisk(s.On(m.Name), "", s.Cluster.Kafka.LogDirs(m.Name)).Strays(ctx)
+		return slices.DeleteFunc(all, storage.Stray.OfCanary), err // the next rolling restart deletes those
 	})
 	for i, m := range machines {
 		if errs[i] != nil {

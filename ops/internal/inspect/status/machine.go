@@ -133,7 +133,7 @@ func (s Service) CrashLooping() bool { return s.Restarting() || s.Restarts > 0 &
 // Down reports whether the unit should be running but is not.
 func (s Service) Down() bool { return !s.Running() }
 
-// Skipped reports whether the unit is down, but may only lack a package without which an update succeeds.
+// Skipped reports whether the unit is down, but may only be missing a package without which an update succeeds.
 func (s Service) Skipped() bool { return s.Optional && s.Active == "inactive" }
 
 // State returns a short description of the unit's state.

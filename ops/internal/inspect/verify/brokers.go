@@ -56,9 +56,13 @@ func (c *checker) requireMetadata(ctx context.Context, from time.Time) (clusterM
 // checkBrokers passes if the registered brokers are exactly the declared ones and each of them responds. All
 // brokers must agree on the cluster ID (also in meta.properties) and the controller, and run the same version,
 // as determined from the jar that the process has open. In KRaft mode, every declared controller must be a
-// voter that has its data and follows the leader, and there must be no other voters.
+// voter that has its data and follows the leader, and there must be no other voters. No file that a KRaft node needs for a restart may be
+// missing, truncated or owned by another user.
 func checkBrokers(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("waiting for all brokers to respond")
+	var files sync.WaitGroup
+	defer files.Wait()
+	files.Go(func() { checkFiles(ctx, c, r) })
 	var k *status.Kafka
 	var states []status.Machine
 	r.fail(c.settle(ctx, brokersSettle, func(from time.Time) []report.Finding {

@@ -441,6 +441,10 @@ func TestEvalTopics(t *testing.T) {
 		{"leftover broker throttle", func(_ []status.Topic, s *settings) {
 			s.throttled["node3"] = []string{"leader.replication.throttled.rate=1000"}
 		}, "node3", "broker 2 has a leftover throttle: leader.replication.throttled.rate=1000"},
+		{"several leftover throttles", func(_ []status.Topic, s *settings) {
+			s.throttled["node2"] = []string{"leader.replication.throttled.rate=1", "follower.replication.throttled.rate=1"}
+			s.throttled["node3"] = s.throttled["node2"]
+		}, "node2", "4 throttle settings remain in total"},
 		{"throttle during a reassignment", func(_ []status.Topic, s *settings) {
 			s.throttled["node3"] = []string{"leader.replication.throttled.rate=1000"}
 			s.moving["user-behavior-topic"] = []int32{1}

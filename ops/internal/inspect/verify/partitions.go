@@ -36,7 +36,7 @@ const (
 	internalReplicas = 3
 )
 
-// checkPartitions passes if every partition, including those of internal topics, has a leader, has all replicas
+// checkPartitions passes if every partition, also of an internal topic, has a leader, has all replicas
 // in sync and satisfies min.insync.replicas. Internal topics must have three replicas. If the brokers have
 // racks, no partition may have all of its replicas in one rack. No in-sync replica may have deleted unexpired records
 // that its leader still has. The check warns about topics that need every

@@ -29,6 +29,8 @@ type recorder struct {
 	stopped func() bool
 	// afterChange is Options.AfterChange.
 	afterChange bool
+	// tolerated is true if a finding has become a warning.
+	tolerated bool
 }
 
 // fail adds findings. It ignores them after the run is canceled, because they would be caused by the
@@ -40,6 +42,7 @@ func (r *recorder) fail(findings ...report.Finding) {
 	for _, f := range findings {
 		if r.afterChange && f.Tolerated {
 			r.warn(f.Machine + ": " + f.Found + "; " + f.Next)
+			r.add(func() { r.tolerated = true })
 		} else {
 			r.keep(f)
 		}
@@ -108,7 +111,7 @@ func (r *recorder) seal() report.Result {
 	out := report.Result{
 		Outcome: report.OK, Machines: slices.Clone(r.machines),
 		Findings: slices.Clone(r.findings), Evidence: slices.Clone(r.evidence), Summary: r.summary,
-		Warnings: slices.Clone(r.warnings), WarnedOf: slices.Clone(r.warnedOf),
+		Warnings: slices.Clone(r.warnings), WarnedOf: slices.Clone(r.warnedOf), Tolerated: r.tolerated,
 	}
 	if r.dropped > 0 {
 		out.Evidence = append(out.Evidence, fmt.Sprintf("and %d more findings", r.dropped))

@@ -19,13 +19,13 @@ func TestThrottles_DeclaredOnesAreNotLeftOver(t *testing.T) {
 
 func TestThrottles_RateOfARebuildIsNotLeftOver(t *testing.T) {
 	c := inventory.Cluster{Kafka: &inventory.Kafka{}}
-	for rebuilding, want := range map[bool]int{true: 1, false: 2} {
+	for rebuilding, want := range map[bool]string{true: "=1", false: "2 throttle settings remain in total"} {
 		s := settings{
 			moving: map[string][]int32{}, topics: map[string]topicSettings{"t": {rebuilding: rebuilding}},
 			throttled: map[string][]string{"a": {adminapi.LeaderRate + "=1", adminapi.FollowerRate + "=1"}},
 		}
-		if got := evalThrottles(c, s); len(got) != want {
-			t.Errorf("rebuilding is %t: got %+v, want %d findings", rebuilding, got, want)
+		if got := evalThrottles(c, s); len(got) != 1 || !strings.HasSuffix(got[0].Found, want) {
+			t.Errorf("rebuilding is %t: got %+v, want one finding that ends with %q", rebuilding, got, want)
 		}
 	}
 }

@@ -274,5 +274,9 @@ func evalThrottles(c inventory.Cluster, s settings) (f []report.Finding) {
 			}
 		}
 	}
+	if len(f) > 1 { // one command removes them all
+		f[0].Found += "; " + phrase.Count(len(f), "throttle setting") + " remain in total"
+		return f[:1]
+	}
 	return f
 }

@@ -69,6 +69,8 @@ type Plan struct {
 	Strays []Stray
 	// Running is true if the broker is registered.
 	Running bool
+	// sources, if set, holds the brokers that may lead each partition when its replica is deleted.
+	sources map[string][]int32
 }
 
 // Prepare compares the broker's replicas with their leaders, and chooses the ones to delete. It changes nothing.

@@ -1,6 +1,7 @@
 package reclaim
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -57,7 +58,7 @@ func (b Broker) replace(ctx context.Context, p Plan, report func(machine.Event))
 	if err != nil {
 		return err
 	}
-	if err = b.awaitDeletable(ctx, replicas); err == nil && len(strays) > 0 {
+	if err = b.awaitDeletable(ctx, replicas, p.sources); err == nil && len(strays) > 0 {
 		err = step(machine.Remove, "data", "in "+strays.String(), func() error { return b.deleteStrays(ctx, strays, true) })
 	}
 	if err == nil && len(replicas) > 0 {
@@ -69,13 +70,13 @@ func (b Broker) replace(ctx context.Context, p Plan, report func(machine.Event))
 }
 
 // awaitDeletable waits until the cluster has noticed that the broker is down, and has all its records elsewhere.
-func (b Broker) awaitDeletable(ctx context.Context, replicas []storage.Replica) error {
+func (b Broker) awaitDeletable(ctx context.Context, replicas []storage.Replica, sources map[string][]int32) error {
 	err := rollout.Wait(ctx, timeout.Scaled(ctx, fenceTimeout), func(ctx context.Context) error {
 		c, err := b.queryCopies(ctx, replicas)
 		if err != nil {
 			return err
 		}
-		return c.checkDeletable(replicas)
+		return cmp.Or(c.checkDeletable(replicas), c.checkSources(sources))
 	}, nil)
 	if err != nil {
 		return fmt.Errorf("machine %s: nothing was deleted: %w", b.Machine, err)

@@ -328,6 +328,9 @@ func Run(ctx context.Context, f *fleet.Fleet, s *opsconn.Session, p Plan, o Opti
 	if err := checkKeyStores(ctx, s, p); err != nil {
 		return err
 	}
+	if err := checkFiles(ctx, s, p); err != nil {
+		return err
+	}
 	if p.outage {
 		return runOutage(ctx, f, s, p, o, observers)
 	}

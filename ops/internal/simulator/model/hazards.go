@@ -29,10 +29,16 @@ const (
 	// LateElection keeps the machine's broker from leading as the last known leader until a preferred election, for which Kafka
 	// can wait five minutes.
 	LateElection Defect = "late-election"
+	// NoHeartbeat gets the machine's broker fenced, while its controller keeps voting.
+	NoHeartbeat Defect = "no-heartbeat"
+	// DeletedSegment takes a segment from each of the broker's replicas, until replicas are deleted.
+	DeletedSegment Defect = "deleted-segment"
+	// EmptyQuorumState truncates that file of the metadata log.
+	EmptyQuorumState Defect = "empty-quorum-state"
 )
 
 // Defects lists all defects.
-var Defects = []Defect{CrashLoop, SmallHeap, StrayFiles, CorruptLog, HungShutdown, LateElection}
+var Defects = []Defect{CrashLoop, SmallHeap, StrayFiles, CorruptLog, HungShutdown, LateElection, NoHeartbeat, DeletedSegment, EmptyQuorumState}
 
 // Locked is violated by a change to a machine whose lock has been lost.
 const Locked Invariant = "weir changes no machine after it has lost the lock"

@@ -114,7 +114,7 @@ func (s *state) unfenced(id int32) bool {
 func (s *state) stepRegistrations(nodes []*node) {
 	for _, n := range nodes {
 		switch {
-		case !n.isBroker || !n.ready:
+		case !n.isBroker || !n.ready || n.machine.defect == NoHeartbeat:
 		case s.kraftControls() && s.reachesController(n):
 			s.heartbeat(n)
 		}

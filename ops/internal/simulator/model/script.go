@@ -36,6 +36,8 @@ var (
 		"read the broker's certificate":             script.readCertificate,
 		"find the running broker":                   script.printEnd,
 		"check key stores":                          script.printEnd,
+		"inspect the node's files":                  script.checkFiles,
+		"delete the canary's stray directories":     script.succeed,
 		"read the broker's unit":                    script.readUnit,
 		"find the cause of the crash":               script.succeed,
 		"inspect the node":                          script.inspectNode,

@@ -10,6 +10,7 @@ for replica do
   inactive | failed) ;;
   *) echo "$unit is not stopped" >&2; exit 1 ;;
   esac
+  if [ ! -e "$replica" ]; then continue; fi
   read -r id </proc/sys/kernel/random/uuid
   marked=${replica%/*}/weir-freed-0.$(printf %s "$id" | tr -d -)-delete
   # On a full XFS or ext4, the rename itself needs free blocks. Emptying the newest segment only truncates the log.

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/cluster"
 	"weir/provision/message/phrase"
 	"weir/provision/remote"
 )
@@ -133,5 +134,16 @@ func (d Disk) DeleteStrays(ctx context.Context, all Strays) error {
 		text += "delete_strays " + remote.Quote(s.Path()) + "\n"
 	}
 	_, err := d.Machine.Run(ctx, remote.Script{Step: "delete the stray directories", Text: text, Root: true})
+	return err
+}
+
+// OfCanary reports whether the directory belongs to a canary topic; see [Disk.DeleteCanaryStrays].
+func (s Stray) OfCanary() bool { return strings.HasPrefix(s.Name, cluster.ReceiptPrefix) }
+
+// DeleteCanaryStrays deletes the replicas of canary topics that were deleted while the broker was down. It needs only the machine and
+// the properties file. The broker must have finished starting.
+func (d Disk) DeleteCanaryStrays(ctx context.Context) error {
+	text := segmentFunctions + strayFunctions + fmt.Sprintf(dirsInUse+"\ndelete_strays_of %s \"$now\"\n", remote.Quote(d.Config), remote.Quote(cluster.ReceiptPrefix))
+	_, err := d.Machine.Run(ctx, remote.Script{Step: "delete the canary's stray directories", Text: text, Root: true})
 	return err
 }

@@ -34,3 +34,13 @@ delete_strays() {
     rm -rf -- "$stray"
   done
 }
+
+# delete_strays_of PREFIX LOGDIRS deletes the stray directories of the topics with a prefix, in a comma-separated list of log directories.
+delete_strays_of() {
+  IFS=,
+  for dir in $2; do
+    for found in "$dir/$1"*-stray; do
+      if [ -d "$found" ]; then delete_strays "$found"; fi
+    done
+  done
+}

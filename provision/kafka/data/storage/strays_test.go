@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/cluster"
 )
 
 func TestStrays_RealShell(t *testing.T) {
@@ -72,4 +73,13 @@ func TestStrays_RealShell(t *testing.T) {
 	if got, err := disk.Strays(t.Context()); err != nil || got.String() != "2 stray directories (200 B)" {
 		t.Errorf("after the deletion: got %v, %v", got, err)
 	}
+}
+
+func TestDeleteCanaryStrays_KeepsOtherDirectories(t *testing.T) {
+	dir, canary := t.TempDir(), cluster.ReceiptPrefix+"x-0"
+	shellIn(t, dir, "mkdir -p a/orders-0.1f-stray a/"+canary+" b/"+canary+`.1f-stray; echo "log.dirs=$PWD/a,$PWD/b" >config`)
+	if err := (Disk{Machine: shellWithUnit("active"), Config: dir + "/config"}).DeleteCanaryStrays(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	shellIn(t, dir, "rmdir b a/orders-0.1f-stray a/"+canary)
 }

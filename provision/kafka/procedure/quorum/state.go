@@ -9,7 +9,7 @@
 //     the quorum again after each step.
 //   - [State.Plan] orders the starts and restarts of a role change. Package roles turns them into steps of the fleet, which
 //     runs the first one and then plans again.
-//   - [State.Stop] tells whether a controller may stop. Every gate calls it through restartgate.Roll.CanStopController.
+//   - [State.Stop] reports whether a controller may stop. Every gate calls it through restartgate.Roll.CanStopController.
 //   - [State.Lost] tells a quorum that needs a recovery, or a removed node, from one that is only stopped.
 //
 // They follow from these properties of Kafka:
@@ -61,6 +61,8 @@ type Node struct {
 	OwnVote bool
 	// NoLog and NoIdentity are true if the node runs without its metadata log, or without its meta.properties.
 	NoLog, NoIdentity bool
+	// BadLog describes a damaged file of the metadata log, or is "".
+	BadLog string
 	// Failed is true if the node could not be observed, or a step for it has failed.
 	Failed bool
 

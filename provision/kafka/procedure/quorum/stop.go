@@ -21,7 +21,7 @@ func (s State) Stop(id int32) Step {
 	if all >= minRedundant && others <= all/2 {
 		return wait("only %d of the other voters caught up (expected at least %d of %d while node %d is down)", others, all/2+1, all, id)
 	}
-	// A restart is the repair of a voter that lacks only its log.
+	// A restart is the repair of a voter that is missing only its log.
 	if n, _ := s.node(id); !n.NoLog || n.NoIdentity || !s.spares(n) {
 		if step := s.Damage(); step.Kind != Done {
 			return step
@@ -45,6 +45,9 @@ func (s State) Damage() Step {
 		return Step{}
 	}
 	n := damaged[max(0, slices.IndexFunc(damaged, s.spares))]
+	if !n.NoLog && !n.NoIdentity {
+		return Step{Kind: Refuse, ID: n.ID, Reason: fmt.Sprintf("controller %d on %s may not survive an election: %s", n.ID, n.Machine, n.BadLog), Remedy: remedy.For(remedy.RepairFiles)}
+	}
 	missing, action := "the metadata log", remedy.RebuildController
 	switch voter, _ := s.voter(n.ID); {
 	case !n.NoLog:
@@ -67,10 +70,15 @@ func (s State) Damage() Step {
 func (s State) damaged(id int32) bool {
 	n, _ := s.node(id)
 	voter, _ := s.voter(id)
-	return voter.CaughtUp && (n.NoIdentity || n.NoLog && (voter.Directory == "" || voter.Directory == n.Directory))
+	return voter.CaughtUp && (n.NoIdentity || n.BadLog != "" || n.NoLog && (voter.Directory == "" || voter.Directory == n.Directory))
 }
 
 // spares reports whether the other voters stay a majority. The damaged ones count only if the stop causes no election.
-func (s State) spares(n Node) bool {
-	return count(s.Voters, func(r Replica) bool { return r.ID != n.ID && r.CaughtUp && (n.ID != s.Leader || !s.damaged(r.ID)) }) > len(s.Voters)/2
+func (s State) spares(n Node) bool { return s.majorityWithout(n.ID, n.ID != s.Leader) }
+
+// IntactWithout reports whether a majority of the voters is caught up and undamaged without a node.
+func (s State) IntactWithout(id int32) bool { return s.majorityWithout(id, false) }
+
+func (s State) majorityWithout(id int32, countDamaged bool) bool {
+	return count(s.Voters, func(r Replica) bool { return r.ID != id && r.CaughtUp && (countDamaged || !s.damaged(r.ID)) }) > len(s.Voters)/2
 }

@@ -72,3 +72,13 @@ func TestNext_NamesDamagedVoterOnceOthersHaveJoined(t *testing.T) {
 		}
 	}
 }
+
+func TestStop_RefusesWhileAFileIsDamaged(t *testing.T) {
+	s := stateOf("1 2 3", "")
+	s.Nodes[1].BadLog = "quorum-state is empty"
+	for id := int32(1); id <= 3; id++ {
+		if got := s.Stop(id); got.Remedy.Action != remedy.RepairFiles || s.IntactWithout(id) != (id == 2) {
+			t.Errorf("node %d: got %+v and an intact majority %t, want a refusal, and such a majority only without node 2", id, got, s.IntactWithout(id))
+		}
+	}
+}

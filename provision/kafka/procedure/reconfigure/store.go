@@ -29,7 +29,7 @@ const (
 // can remove a value that keeps one from running.
 type Store struct {
 	Access adminapi.Access
-	// Peers has the KRaft controllers, which accept changes directly (KIP-919). ZooKeeper is used if there are none.
+	// Peers has the KRaft controllers, which accept changes directly (KIP-919). Without controllers, ZooKeeper is used.
 	Peers     peers.Network
 	ZooKeeper *registry.Registry
 }

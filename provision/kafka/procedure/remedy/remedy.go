@@ -43,6 +43,8 @@ const (
 	KeepController
 	// RestoreIdentity writes the meta.properties of a controller that still has its metadata log.
 	RestoreIdentity
+	// RepairFiles follows the fix for a damaged file, which depends on that file.
+	RepairFiles
 	// AddController gives a quorum of one voter a second one.
 	AddController
 )
@@ -89,7 +91,8 @@ func (r Remedy) String() string {
 	case PostponeReplacement:
 		return "add " + machines + " back to the stack file, run `ops up`, then replace it again"
 	case Redeclare:
-		return "declare the node on " + machines + " again, start the cluster with `ops up`, then remove it"
+		return "declare the node on " + machines + " again, start the cluster with `ops up`, then remove it; " +
+			"if that would exceed five controllers, log in there and start its Kafka service with systemctl instead"
 	case StopBroker:
 		return "if it cannot find the controllers, stop it with `ops exec " + strings.Join(r.Machines, " ") + " --root -- systemctl stop weir-kafka`, then run `ops up`"
 	case RebuildController:
@@ -100,6 +103,8 @@ func (r Remedy) String() string {
 		return "keep " + machines + " running, because the other voters are not a majority; first start them with `ops repair`, or declare more (" + damageManual + ")"
 	case RestoreIdentity:
 		return "keep " + machines + " running, restore that file, and check it with `ops verify` (" + damageManual + ")"
+	case RepairFiles:
+		return "apply the fix that `ops doctor` shows"
 	case AddController:
 		return "declare a controller on another machine as well, and run `ops up`; after a quorum recovery, revert this change until the lost nodes are rebuilt"
 	}

@@ -25,7 +25,7 @@ func (r Roll) CanStopController(ctx context.Context, v cluster.View, machine str
 		delete(disks, id)
 	}
 	s, _ := ObserveVoters(ctx, v, cluster.ExpectedVoters(*v.Quorum, r.voters()), disks) // the other gates deal with unreachable machines
-	step := s.Stop(id)
+	step := withDamagedLogs(ctx, s, disks).Stop(id)
 	if err := cmp.Or(StepError(step), ctx.Err()); err != nil {
 		return err
 	}
@@ -43,7 +43,7 @@ func (r Roll) checkRemoval(ctx context.Context, v cluster.View, step quorum.Step
 	disks := r.NodeDisks()
 	delete(disks, step.ID)
 	s, _ := ObserveVoters(ctx, v, nil, disks)
-	return cmp.Or(StepError(s.Damage()), ctx.Err())
+	return cmp.Or(StepError(withDamagedLogs(ctx, s, disks).Damage()), ctx.Err())
 }
 
 // NodeDisks returns the directories of all nodes that may be voters, by ID.
@@ -84,6 +84,18 @@ func ObserveVoters(ctx context.Context, v cluster.View, declared map[int32]strin
 		}
 	}
 	return Described(quorum.State{Nodes: nodes}, v), failed
+}
+
+// withDamagedLogs adds the damaged files of the voters whose directories [ObserveVoters] has inspected.
+func withDamagedLogs(ctx context.Context, s quorum.State, disks map[int32]storage.Disk) quorum.State {
+	s.Nodes = parallel.Map(s.Nodes, func(n quorum.Node) quorum.Node {
+		if n.Directory != "" && !n.NoLog {
+			found, _ := disks[n.ID].MetadataDamage(ctx)
+			n.BadLog = found.String()
+		}
+		return n
+	})
+	return s
 }
 
 // observeNode fills in the facts on a node's machine.

@@ -22,6 +22,9 @@ const (
 // unknown is the outcome displayed for a check that did not finish.
 const unknown Outcome = "unknown"
 
+// warned is the outcome in the table for a check that passed only because its findings are tolerated.
+const warned Outcome = "warning"
+
 // displayOutcome returns the outcome to show in tables and JUnit reports.
 func (r Result) displayOutcome() Outcome {
 	if r.Unknown {
@@ -78,6 +81,8 @@ type Result struct {
 	// WarnedOf holds the topic that each of the leading warnings refers to, so that warnings that differ only
 	// by topic can be merged for display.
 	WarnedOf []string `json:"-"`
+	// Tolerated is true if one of the warnings would fail the check outside an update.
+	Tolerated bool `json:"-"`
 	// Evidence lists what the check observed, even if it found no problems.
 	Evidence []string `json:"evidence"`
 	// Seconds is the duration of the check.
@@ -133,6 +138,8 @@ const (
 	UnfinishedRestore
 	// TopicDrift is a setting of a declared topic that differs from the declaration.
 	TopicDrift
+	// DamagedFile explains why a node crashes, or would at its next start.
+	DamagedFile
 )
 
 // ExitCode returns 0 if the cluster is healthy, 10 if it is unhealthy, 1 if it could not be checked, and 2 if

@@ -32,7 +32,7 @@ func write(w io.Writer, r Report, style table.Style, wide bool) error {
 }
 
 func writeCheck(out *strings.Builder, c Result, style table.Style, wide bool) {
-	head := fmt.Sprintf("%s  %-10s", sign(c.displayOutcome(), style), c.Name)
+	head := fmt.Sprintf("%s  %-10s", sign(c.tableOutcome(), style), c.Name)
 	if c.Outcome == Skipped {
 		fmt.Fprintf(out, "%s%9s  %s\n", head, "", style.Faint(table.Clean(c.Reason)))
 		return
@@ -40,6 +40,9 @@ func writeCheck(out *strings.Builder, c Result, style table.Style, wide bool) {
 	text := c.Summary
 	if c.Outcome == Failed || text == "" {
 		text = c.Title
+	}
+	if c.tableOutcome() == warned {
+		text = "not as declared yet"
 	}
 	findings, causedBy := c.Findings, ""
 	if !wide {
@@ -161,15 +164,22 @@ func writeFinding(out *strings.Builder, f Finding, style table.Style) {
 	fmt.Fprintf(out, "        next      %s\n", table.Clean(f.Next))
 }
 
+func (c Result) tableOutcome() Outcome {
+	if c.Outcome == OK && c.Tolerated {
+		return warned
+	}
+	return c.displayOutcome()
+}
+
 func sign(o Outcome, style table.Style) string {
-	plain := map[Outcome]string{OK: "ok     ", Failed: "FAILED ", Skipped: "skipped", unknown: "unknown"}[o]
+	plain := map[Outcome]string{OK: "ok     ", Failed: "FAILED ", Skipped: "skipped", unknown: "unknown", warned: "warning"}[o]
 	if style.Unicode {
-		plain = map[Outcome]string{OK: "✓", Failed: "✗", Skipped: "-", unknown: "?"}[o]
+		plain = map[Outcome]string{OK: "✓", Failed: "✗", Skipped: "-", unknown: "?", warned: "!"}[o]
 	}
 	switch o {
 	case OK:
 		return style.Good(plain)
-	case Failed:
+	case Failed, warned:
 		return style.Bad(plain)
 	}
 	return style.Faint(plain)
@@ -179,11 +189,14 @@ func sign(o Outcome, style table.Style) string {
 func summaryLine(r Report, style table.Style) string {
 	counts := map[Outcome]int{}
 	for _, c := range r.Checks {
-		counts[c.displayOutcome()]++
+		counts[c.tableOutcome()]++
 	}
 	took := fmt.Sprintf("%d ok, %d failed, %d skipped in %s", counts[OK], counts[Failed], counts[Skipped], table.Seconds(r.Seconds))
 	if n := counts[unknown]; n > 0 {
 		took = fmt.Sprintf("%d unknown, %s", n, took)
+	}
+	if n := counts[warned]; n > 0 {
+		took = fmt.Sprintf("%d with warnings, %s", n, took)
 	}
 	if r.Usage {
 		return style.Bad(table.Clean(r.Error))

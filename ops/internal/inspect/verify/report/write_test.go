@@ -112,3 +112,11 @@ func TestWriteTable_MergesFindingsAcrossTopics(t *testing.T) {
 		t.Errorf("people read each name, or programs do not:\n%s\n%s", got, object.String())
 	}
 }
+
+func TestWriteTable_ToleratedFindingIsNotOK(t *testing.T) {
+	var out strings.Builder
+	err := WriteTable(&out, Report{Healthy: true, Checks: []Result{{Name: "access", Outcome: OK, Tolerated: true}}}, table.Style{})
+	if got := out.String(); err != nil || !strings.HasPrefix(got, "warning  access") || !strings.Contains(got, "1 with warnings, 0 ok") {
+		t.Errorf("got %q, %v; want a warning instead of ok", got, err)
+	}
+}

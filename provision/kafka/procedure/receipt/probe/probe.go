@@ -206,6 +206,7 @@ func (p *Probe) End(ctx context.Context) (*receipt.Receipt, error) {
 	if err := p.remove(ctx, p.topic); err != nil && p.Warn != nil {
 		p.Warn(fmt.Sprintf("cannot delete canary topic %s, so it remains until the next change: %v", p.topic, err))
 	}
+	p.deleteStrays(ctx)
 	return r, nil
 }
 

@@ -12,8 +12,12 @@ import (
 	"time"
 
 	"weir/provision/fleet/rollout"
+	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/data/storage"
 	"weir/provision/kafka/procedure/demotion"
+	"weir/provision/remote"
+	"weir/provision/remote/parallel"
 	"weir/provision/remote/timeout"
 )
 
@@ -114,6 +118,19 @@ func (p *Probe) remove(ctx context.Context, names ...string) error {
 		}
 		return nil
 	}, nil)
+}
+
+// deleteStrays deletes what earlier canary topics have left on brokers that were down. After a failure, the next change tries again.
+func (p *Probe) deleteStrays(ctx context.Context) {
+	ctx, cancel := timeout.Limit(ctx, responseTimeout)
+	defer cancel()
+	v, _ := p.Admin.View(ctx)
+	_ = parallel.Each(p.Admin.Machines().All, func(on remote.Runner) error {
+		if id, has := p.Brokers[on.Machine()]; !has || !v.Registered(id) || v.Quorum == nil {
+			return nil
+		}
+		return storage.Disk{Machine: on, Config: kafka.Spec{}.WithDefaults().ConfigFile()}.DeleteCanaryStrays(ctx)
+	})
 }
 
 // Clear deletes the canary topics of killed runs and returns the cluster's state. It keeps topics that are

@@ -1,0 +1,129 @@
+package verify
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"weir/ops/internal/inspect/status"
+	"weir/ops/internal/inspect/verify/report"
+	"weir/ops/internal/opsconn"
+	"weir/ops/internal/ui/table"
+	"weir/provision/inventory"
+	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/data/storage"
+	"weir/provision/kafka/procedure/quorum"
+	"weir/provision/kafka/procedure/remedy"
+	"weir/provision/kafka/procedure/restartgate"
+	"weir/provision/machine"
+	"weir/provision/machine/mount"
+	"weir/provision/remote"
+	"weir/provision/remote/parallel"
+)
+
+// checkFiles reports the files that would stop a node, or cost it records, at its next restart.
+func checkFiles(ctx context.Context, c *checker, r *recorder) {
+	states, _ := c.states(ctx, time.Time{})
+	nodes := slices.DeleteFunc(c.Nodes(), func(n opsconn.Node) bool { // other findings cover these
+		return !slices.ContainsFunc(states, func(m status.Machine) bool { return m.Name == n.Machine && m.Err == nil && len(m.WrongMounts) == 0 })
+	})
+	found, errs := parallel.Try(nodes, func(n opsconn.Node) (storage.Damage, error) { return n.Disk.Damage(ctx) })
+	metadata, err := c.queryBrokers(ctx, time.Time{})
+	if err != nil { // checkBrokers reports it
+		return
+	}
+	repairs := fileRepairs{clusterMetadata: metadata, view: cluster.View{Quorum: metadata.kafka.Quorum().Quorum}}
+	for i, n := range nodes {
+		repairs.nodes = append(repairs.nodes, quorum.Node{ID: n.ID, BadLog: found[i].With(storage.DamagedFile.OfMetadata).String()})
+	}
+	for i, n := range nodes {
+		if errs[i] != nil {
+			r.fail(report.Unchecked(n.Machine, "the node's files", errs[i]))
+		}
+		for _, f := range repairs.findings(n, found[i]) {
+			if c.ExpectsLeader() || metadata.kafka.Unresponsive(n.ID) {
+				r.fail(f)
+			} else { // the rules have been tested only in KRaft mode
+				r.warn(f.Machine + ": " + f.Found + "; " + f.Next)
+			}
+		}
+	}
+}
+
+// fileRepairs holds the facts that decide which repair of a damaged file is safe.
+type fileRepairs struct {
+	clusterMetadata
+	// view has only the quorum.
+	view  cluster.View
+	nodes []quorum.Node
+}
+
+// findings returns one finding for the files that have the same repair.
+func (r fileRepairs) findings(n opsconn.Node, all storage.Damage) (f []report.Finding) {
+	if r.view.Follows(n.ID) && slices.ContainsFunc(all, func(d storage.DamagedFile) bool { return d.Kind == storage.NoMetadataLog }) {
+		return nil // checkControllerData reports it
+	}
+	for _, same := range table.Group(all, func(d storage.DamagedFile) string { return r.next(n, d) }) {
+		f = append(f, report.Finding{
+			Kind: report.DamagedFile, Machine: n.Machine, Found: storage.Damage(same).String(), Expected: "intact files for the next start of " + n.Disk.Unit,
+			Next: r.next(n, same[0]), Cause: true, Persistent: true,
+		})
+	}
+	return f
+}
+
+func (r fileRepairs) next(n opsconn.Node, d storage.DamagedFile) string {
+	run := func(command string) string { return report.SSHTo(inventory.Machine{Name: n.Machine}, command) }
+	switch {
+	case d.Kind == storage.BadInstallation:
+		return report.Repair
+	case d.Kind == storage.BadOwner:
+		return run(fmt.Sprintf("find -H %s ! -user %s ! -name %s ! -name %s -exec chown -h %[2]s: {} +", remote.Quote(d.Dir), remote.Quote(d.User), machine.LostFound, mount.ReserveFile))
+	case d.Kind == storage.BadIdentity && r.identity(n, d.Dir) != nil:
+		return run(fmt.Sprintf(`printf "%%s\n" %s >%s && chown %s: %[2]s`, remote.QuoteAll(r.identity(n, d.Dir)...), remote.Quote(d.File()), remote.Quote(d.User)))
+	case d.Kind == storage.EmptyFile && (d.OfMetadata() || r.replicated(n.ID, d.Log())):
+		return run("find " + remote.Quote(d.File()) + " -empty -delete")
+	case d.NeedsRebuild() && r.replicated(n.ID, d.Log()):
+		return report.Repair + " before the broker restarts (" + storage.DamageManual + ")"
+	case d.Kind == storage.NoMetadataLog && r.spares(n.ID):
+		return run("systemctl stop "+remote.Quote(n.Disk.Unit)) + ", then run " + report.Repair
+	case d.OfMetadata() && r.spares(n.ID):
+		return run(fmt.Sprintf(`systemctl stop %s && mkdir -p %s && mv %s "$(mktemp -d -p %[2]s)"`, remote.Quote(n.Disk.Unit), machine.AsideDir, remote.Quote(path.Join(d.Dir, d.Log())))) +
+			", then run " + report.Repair
+	case d.OfMetadata() && r.view.Follows(n.ID):
+		return remedy.For(remedy.KeepController, n.Machine).String()
+	}
+	return "do not restart the node, and see " + storage.DamageManual
+}
+
+// spares reports whether a node may discard its metadata log. The damaged voters do not count, because the operator may apply all fixes together.
+func (r fileRepairs) spares(id int32) bool {
+	return r.view.Quorum != nil && restartgate.Described(quorum.State{Nodes: r.nodes}, r.view).IntactWithout(id)
+}
+
+// replicated reports whether a partition has an in-sync replica on another broker.
+func (r fileRepairs) replicated(id int32, partition string) bool {
+	return slices.ContainsFunc(r.topics, func(t status.Topic) bool {
+		return strings.HasPrefix(partition, t.Name) && slices.ContainsFunc(t.Observed, func(p cluster.Partition) bool {
+			return p.String() == partition && !p.Offline() && slices.ContainsFunc(p.ISR, func(other int32) bool { return other != id })
+		})
+	})
+}
+
+// identity returns the lines of meta.properties for the metadata directory of a node that follows the quorum's leader. Otherwise, it
+// returns nil, because nothing proves whose data the directory has.
+func (r fileRepairs) identity(n opsconn.Node, dir string) []string {
+	if r.view.Quorum == nil || dir != n.Disk.Dir || r.kafka.ClusterID == "" {
+		return nil
+	}
+	s := restartgate.Described(quorum.State{}, r.view)
+	for _, replica := range slices.Concat(s.Voters, s.Observers) {
+		if replica.ID == n.ID && replica.CaughtUp && replica.Directory != "" {
+			return []string{"version=1", "cluster.id=" + remote.Plain(r.kafka.ClusterID), fmt.Sprint("node.id=", n.ID), "directory.id=" + replica.Directory}
+		}
+	}
+	return nil
+}

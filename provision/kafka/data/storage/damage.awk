@@ -1,0 +1,66 @@
+# Evaluates the lines "open FD TARGET pos: POSITION" and "file DIRECTORY PATH TYPE BYTES BLOCKS UID MODE" of damage.sh.
+# Files are keyed by their path in the log directory, because the target of an open file has its symbolic links resolved.
+BEGIN {
+  metadata = "__cluster_metadata-0"
+  # On a compressing file system, every segment looks sparse.
+  sparse_left = 50
+}
+
+# The descriptor tells a segment from its compacted successor, which has the same name.
+function damaged(name, file, problem) {
+  if (!reported[name]++) print "log", (name in home ? home[name] : first), file, problem, descriptor[file]
+}
+
+function required(name, file) {
+  if (!(file in bytes)) damaged(name, file, "is missing")
+  else if (bytes[file] == 0) damaged(name, file, "is empty")
+}
+
+$1 == "open" {
+  unlinked = sub(/ \(deleted\)$/, "", $3)
+  n = split($3, part, "/")
+  if (part[n] !~ /^[0-9]+\.log$/ || part[n - 1] !~ /-[0-9]+$/) next
+  file = part[n - 1] "/" part[n]
+  opened[++segments] = file; log_of[file] = part[n - 1]; descriptor[file] = $2; position[file] = $5 + 0; deleted[file] = unlinked
+  if (file > active[part[n - 1]]) active[part[n - 1]] = file
+}
+
+$1 == "file" {
+  split($3, part, "/"); name = part[1]; base = part[2]
+  if (name != "" && name !~ /-[0-9]+$|-checkpoint$|^meta\.properties$|^\.lock$/) next
+  if (base != "" && base !~ /^[0-9-]+\.[a-z]+$|^leader-epoch-checkpoint$|^partition\.metadata$|^quorum-state$/) next
+  usable = substr($8, 6, 1) == "w" || (name == "meta.properties" && substr($8, 8, 1) == "r")
+  if (uid != 0 && $7 != uid && !usable && !foreign[$2, name]++) print "owner", $2, ($3 == "" ? "." : $3), "is owned by uid " $7
+  if (name == "meta.properties") identity[$2] = $5
+  if ($4 == "l") reported[name] = 1 # its files are not listed
+  home[name] = $2; bytes[$3] = $5 + 0
+  if (base ~ /\.log$/) {
+    used[$2] = 1
+    if (!(name in oldest) || base < oldest[name]) oldest[name] = base
+    if ($6 * 512 < $5 && (name == metadata || (position[$3] > 0 && sparse_left-- > 0))) print "sparse", $2, $3, "was truncated"
+  }
+  if (base ~ /\.checkpoint$/ && name == metadata) {
+    if ($5 == 0) damaged(name, $3, "is empty")
+    if (base > snapshot) snapshot = base
+  }
+  if ($5 == 0 && base ~ /^partition\.metadata$|^quorum-state$/) print "empty", $2, $3, "is empty"
+}
+
+END {
+  if (metadata in active && !(metadata in oldest) && !reported[metadata]++) print "nolog", first, metadata, "has no segment"
+  if (metadata in oldest && substr(oldest[metadata], 1, 20) + 0 > substr(snapshot, 1, 20) + 0) damaged(metadata, metadata, "has no snapshot")
+  for (dir in used) {
+    if (dir in identity ? identity[dir] == 0 : kraft) print "identity", dir, "meta.properties", (dir in identity ? "is empty" : "is missing")
+  }
+  for (i = 1; i <= segments; i++) {
+    file = opened[i]; name = log_of[file]; stem = substr(file, 1, length(file) - 4)
+    if (deleted[file] || !(file in bytes)) damaged(name, file, "is missing")
+    else if (bytes[file] < position[file]) damaged(name, file, "was truncated")
+    else if (file == active[name] && position[file] > 0) {
+      # The active segment's indexes are preallocated. Kafka 0.8 has neither a time index nor meta.properties.
+      required(name, stem ".index")
+      if (home[name] in identity) required(name, stem ".timeindex")
+      if (kraft && name != metadata) required(name, name "/partition.metadata")
+    }
+  }
+}

@@ -1,0 +1,66 @@
+# Prints "KIND DIRECTORY PATH PROBLEM", separated by tabs, for each damaged file of the node in $unit, whose log directories are "$@".
+# $logs is a pattern for the names of the logs to inspect. The node's other files are inspected only if it is "*".
+: "${unit:?}" "${config?}" "${logs:?}"
+export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
+set -f
+shown=$(systemctl show --property=User,MainPID,ActiveState,FragmentPath,ExecStart,ReadWritePaths -- "$unit") || exit
+property() { printf '%s\n' "$shown" | sed -n "s/^$1=//p"; }
+user=$(property User) pid=$(property MainPID)
+uid=$(id -u -- "${user:-root}") && gid=$(id -g -- "${user:-root}") || exit
+if [ "$(property ActiveState)" != active ]; then pid=0; fi
+kraft=$(grep -cs '^process\.roles=.' -- "$config")
+printf 'user\t%s\n' "${user:-root}"
+
+as_user() { if [ "$(id -u)" = "$uid" ]; then "$@"; else setpriv --reuid="$uid" --regid="$gid" --init-groups -- "$@"; fi; }
+
+# needs TEST PATH tests the access from the parent directory, which only the unit may be able to reach.
+needs() {
+  if [ ! -e "$2" ]; then problem='is missing'
+  elif [ -f "$2" ] && [ ! -s "$2" ]; then problem='is empty'
+  elif (cd "${2%/*}/" && as_user test "$1" "./${2##*/}"); then return
+  else problem="is not accessible to $user"; fi
+  printf 'installation\t%s\t%s\t%s\n' "${2%/*}" "${2##*/}" "$problem"
+}
+
+installation() {
+  if [ -z "$(property FragmentPath)" ]; then return; fi
+  needs -e "$(property FragmentPath)"
+  for program in $(property ExecStart | sed -n 's|^{ path=\(/[^ ]*\) ;.*|\1|p'); do needs -x "$program"; done
+  for dir in $(property ReadWritePaths); do
+    case " $* " in *" $dir "*) continue ;; esac
+    case $dir in /*) needs -w "$dir" ;; esac
+  done
+  if [ -z "$config" ]; then return; fi
+  needs -r "$config"
+  { sed '/^#/d' -- "$config" | grep -o "[=:]${config%/*}/[[:alnum:]._/-]*" | sort -u; } 2>/dev/null | while read -r file; do needs -r "${file#?}"; done
+}
+
+# Kafka keeps every segment open, with the file position at the end of its records. In a container, only the process's own user can
+# list its open files.
+open_segments() {
+  # shellcheck disable=SC2016 # an awk program
+  as_user find "/proc/$pid/fd" -lname "*/$logs/*[0-9].log*" -printf '%f\t%l\n' |
+    as_user awk -F '\t' -v pid="$pid" '{ info = "/proc/" pid "/fdinfo/" $1; if ((getline position <info) > 0) print "open\t" $0 "\t" position; close(info) }'
+}
+
+files() {
+  find -H "$@" -maxdepth 0 -printf 'file\t%H\t\t%y\t%s\t%b\t%U\t%M\n'
+  find -H "$@" -mindepth 1 -maxdepth 2 -type d ! -name "$logs" -prune -o -printf 'file\t%H\t%P\t%y\t%s\t%b\t%U\t%M\n'
+}
+
+scan() {
+  if [ "$logs" = '*' ]; then installation "$@"; fi
+  { open_segments; files "$@"; } 2>/dev/null | awk -F '\t' -v OFS='\t' -v uid="$uid" -v kraft="${kraft:-0}" -v first="$1" "${rules:?}" |
+    while IFS='	' read -r kind dir path rest; do
+      # A write after a truncation leaves a hole, so the length of the first batch is 0.
+      if [ "$kind" = sparse ] && [ "$(od -An -j 8 -N 4 -tx4 -- "$dir/$path" 2>/dev/null)" != ' 00000000' ]; then continue; fi
+      printf '%s\t%s\t%s\t%s\n' "$kind" "$dir" "$path" "$rest"
+    done
+}
+
+# The node creates, renames and deletes files at any time, so only a finding of two scans counts.
+cd /
+earlier=$(scan "$@" | sort -u)
+if [ -z "$earlier" ]; then exit 0; fi
+sleep 1
+{ printf '%s\n' "$earlier"; scan "$@" | sort -u; } | sort | uniq -d | sed 's/^sparse/log/'

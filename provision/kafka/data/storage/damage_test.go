@@ -1,0 +1,99 @@
+package storage
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"weir/provision/remote"
+)
+
+// shellWithNode runs scripts on this host, with a systemctl that reports the given properties.
+type shellWithNode string
+
+func (shellWithNode) Machine() string { return "local" }
+
+func (properties shellWithNode) Run(ctx context.Context, s remote.Script) (remote.Result, error) {
+	out, err := exec.CommandContext(ctx, "sh", "-c", "sleep() { :; }\nsystemctl() { echo "+remote.Quote(string(properties))+"; }\n"+s.Text).Output()
+	return remote.Result{Stdout: out}, err
+}
+
+// runningNode creates the files of a node in dir, and starts a process that has its segments open as Kafka does.
+func runningNode(t *testing.T, dir string) Disk {
+	shellIn(t, dir, `mkdir -p etc data/t-0 data/$M
+		printf 'process.roles=broker\nssl.keystore.location=%s/etc/key.pem\n' "$PWD" >etc/server.properties
+		for f in unit etc/key.pem data/meta.properties data/$M/quorum-state data/$M/7-1.checkpoint data/t-0/partition.metadata; do echo x >$f; done
+		for f in t-0/0 t-0/5 $M/5; do for type in log index timeindex; do seq 30000 >data/$f.$type; done; done`)
+	node := exec.CommandContext(t.Context(), "sleep", "1h")
+	segments, _ := filepath.Glob(dir + "/data/*/*.log")
+	for _, name := range segments {
+		f, err := os.Open(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer f.Close()
+		if _, err := f.Seek(0, io.SeekEnd); err != nil {
+			t.Fatal(err)
+		}
+		node.ExtraFiles = append(node.ExtraFiles, f)
+	}
+	if err := node.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = node.Wait() })
+	properties := fmt.Sprintf("User=%d\nMainPID=%d\nActiveState=active\nFragmentPath=%s/unit", os.Getuid(), node.Process.Pid, dir)
+	return BrokerDisk(shellWithNode(properties), dir+"/etc/server.properties", []string{dir + "/data"})
+}
+
+func shellIn(t *testing.T, dir, script string) {
+	t.Helper()
+	if out, err := exec.Command("sh", "-ec", "M="+metadataLog+"; cd "+remote.Quote(dir)+"\n"+script).CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v: %s", script, err, out)
+	}
+}
+
+func TestDamage_RealShell(t *testing.T) {
+	for name, c := range map[string]struct{ script, want string }{
+		"intact":                   {"", ""},
+		"expired segment":          {"mv data/t-0/0.log data/t-0/0.log.deleted; rm data/t-0/0.*", ""},
+		"deleted topic":            {"mv data/t-0 data/t-0.1f-delete; rm -r data/t-0.*", ""},
+		"preallocated segment":     {"truncate -s 100M data/t-0/5.log data/t-0/9.log", ""},
+		"linked replica":           {"mv data/t-0 .; ln -s ../t-0 data", ""},
+		"deleted segment":          {"rm data/t-0/0.log", "log t-0/0.log is missing"},
+		"replaced segment":         {"cp data/t-0/0.log .; mv 0.log data/t-0", "log t-0/0.log is missing"},
+		"moved replica":            {"mv data/t-0 .", "log t-0/0.log is missing"},
+		"shortened segment":        {"truncate -s -1 data/t-0/0.log", "log t-0/0.log was truncated"},
+		"write after a truncation": {": >data/t-0/5.log; truncate -s 100M data/t-0/5.log", "log t-0/5.log was truncated"},
+		"active index":             {": >data/t-0/5.timeindex", "log t-0/5.timeindex is empty"},
+		"topic id":                 {"rm data/t-0/partition.metadata", "log t-0/partition.metadata is missing"},
+		"metadata log":             {"rm -r data/$M", "nolog $M has no segment"},
+		"metadata snapshot":        {"rm data/$M/*.checkpoint", "log $M has no snapshot"},
+		"quorum state":             {": >data/$M/quorum-state", "empty $M/quorum-state is empty"},
+		"identity":                 {"rm data/meta.properties", "identity meta.properties is missing"},
+		"unit":                     {": >unit", "installation unit is empty"},
+		"key":                      {"rm etc/key.pem", "installation key.pem is missing"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			disk := runningNode(t, dir)
+			shellIn(t, dir, c.script)
+			all, err := disk.Damage(t.Context())
+			got := ""
+			for _, f := range all {
+				got += fmt.Sprint(f.Kind, " ", f.Path, " ", f.Problem)
+			}
+			if want := strings.ReplaceAll(c.want, "$M", metadataLog); got != want || err != nil {
+				t.Errorf("got %q, %v; want %q", got, err, want)
+			}
+			if got, err := disk.MetadataDamage(t.Context()); err != nil || !slices.Equal(got, all.With(DamagedFile.OfMetadata)) {
+				t.Errorf("got %v, %v for the metadata log; want its files in %v", got, err, all)
+			}
+		})
+	}
+}
