@@ -88,13 +88,13 @@ func (c recreatedCluster) noFalseAlarm(t *testing.T) {
 		}
 	})
 	for range 20 {
-		c.run(t, 0, "verify --only brokers,partitions,replicas")
+		c.run(t, 0, "verify --slow "+busyHost)
 	}
 }
 
-// Broker 1 has the longest log, but only broker 2 has the acknowledged records of the next epoch.
+// Broker 1 has the longest log, but only broker 2 has the acknowledged records of the next epoch. The last leader is cordoned and lost.
 func (c recreatedCluster) divergedReplica(t *testing.T) {
-	const rule = " INPUT -p tcp --dport 9092 -s " + damageNet + ".12/31 -j REJECT --reject-with tcp-reset"
+	rule := " INPUT -p tcp --dport 9092 -s " + damageNet + ".12/31 -j REJECT --reject-with tcp-reset"
 	detail := &sarama.TopicDetail{
 		NumPartitions: -1, ReplicationFactor: -1, ReplicaAssignment: map[int32][]int32{0: {1, 2, 3}}, ConfigEntries: map[string]*string{"min.insync.replicas": new("1")},
 	}
@@ -102,6 +102,7 @@ func (c recreatedCluster) divergedReplica(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.kcatProduce(t, "diverged", 10)
+	c.run(t, 0, "config set broker 3 cordoned.log.dirs=* --yes")
 	c.on(t, "k-1", "iptables -w -I"+rule+"; iptables -w -I"+strings.NewReplacer("INPUT", "OUTPUT", "dport", "sport", "-s ", "-d ").Replace(rule))
 	c.kcatProduce(t, "diverged", 500, "-X", "acks=1")
 	c.on(t, "k-1", "systemctl stop weir-kafka; iptables -w -F")
@@ -113,5 +114,8 @@ func (c recreatedCluster) divergedReplica(t *testing.T) {
 	eventually(t, "both brokers respond", func() bool {
 		return topicSettingsOn(c.brokers[0], "diverged")+topicSettingsOn(c.brokers[1], "diverged") == strings.Repeat("min.insync.replicas=1", 2)
 	})
-	wantAll(t, c.run(t, 0, "topic elect --unclean diverged --yes"), "broker 2 would become the leader, with 110 records", "broker 1 has a longer log")
+	wantAll(t, c.run(t, 0, "topic elect --unclean diverged --yes"), "broker 2 would become the leader, with 110 records", "broker 1 has a longer log", "broker 3 leaves diverged-0")
+	if got := c.count(t, "diverged"); got != 110 {
+		t.Errorf("got %d records, want 110", got)
+	}
 }

@@ -11,7 +11,8 @@ import (
 	"testing"
 )
 
-const damageNet = "172.30.210"
+// damageNet is shared with the tests of procedures, which never run at the same time.
+var damageNet = strings.TrimSuffix(procedureSubnet, ".")
 
 // oneMachine holds the edits that leave only k-1.
 var oneMachine = []string{"      - {name: k-2", "#", "      - {name: k-3", "#", ", k-2: 2, k-3: 3", "", "replicationFactor: 3", "replicationFactor: 1"}
@@ -85,7 +86,7 @@ func TestDamage_UnfinishedSetup_Soak(t *testing.T) {
 		t.Fatal(err)
 	}
 	const missing, open = "weir-prometheus.service is declared but not running", "unauthenticated clients are still accepted"
-	wantAll(t, c.run(t, 0, "up --yes"), missing, open)
+	wantAll(t, c.run(t, 0, "up --yes"), missing, open, "warning  machines", "warning  access")
 	wantAll(t, c.run(t, 10, "verify --only access"), open)
 	wantAll(t, c.run(t, 10, "verify --only machines"), missing)
 	wantAll(t, c.run(t, 10, "status"), "NOT healthy", "weir-prometheus.service on k-1")
