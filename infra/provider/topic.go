@@ -146,7 +146,10 @@ func (t Topic) Create(ctx context.Context, req infer.CreateRequest[TopicArgs]) (
 	}
 	declared := t.declared(ctx, req.Inputs)
 	err := t.ensure(ctx, req.Inputs, declared, true)
-	if err == nil && declared.Reassigns {
+	if err != nil || !declared.Reassigns {
+		return res, err
+	}
+	if adopted, unknown := t.describe(ctx, req.Inputs); unknown == nil && adopted.ReplicationFactor != declared.ReplicationFactor {
 		err = t.reassign(ctx, &res.Output)
 	}
 	return res, err
@@ -158,16 +161,17 @@ func (t Topic) Update(ctx context.Context, req infer.UpdateRequest[TopicArgs, To
 	declared := t.declared(ctx, req.Inputs)
 	declared.Applied = new(cmp.Or(req.State.Applied, req.State.shape()).topic(req.Inputs.Name))
 	declared.RequireConfirmation = declared.RequireConfirmation || value(req.State.RequireConfirmation) // one edit cannot also lift the protection
-	if declared.Applied.ReplicationFactor != declared.ReplicationFactor || value(req.State.Reassigning) {
+	edited := declared.Applied.ReplicationFactor != declared.ReplicationFactor || value(req.State.Reassigning)
+	if edited {
 		declared.Reassigns = t.mayReassign(req.Inputs)
 	}
 	if req.DryRun {
 		return res, t.previewChange(ctx, req.Inputs, declared, req.State.TopicArgs)
 	}
 	err := t.ensure(ctx, req.Inputs, declared, req.Inputs.Partitions != req.State.Partitions)
-	if err == nil && declared.Reassigns {
+	if err == nil && declared.Reassigns && (edited || req.State.ReplicationFactor != req.Inputs.ReplicationFactor) {
 		err = t.reassign(ctx, &res.Output)
-	} else if declared.Reassigns { // the next update must still recognize the edit
+	} else if err != nil { // the next update must still recognize the edit
 		res.Output.Applied.ReplicationFactor, res.Output.Reassigning = int(declared.Applied.ReplicationFactor), req.State.Reassigning
 	}
 	return res, err
