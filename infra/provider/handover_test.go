@@ -224,3 +224,10 @@ func childAt(name, address string) (resource.URN, property.Map) {
 	}
 	return resource.URN(prefix + "Kafka::" + name), inputs.Set("cluster", text("events"))
 }
+
+func TestPostponedChecks_RunAfterReplacedBrokers(t *testing.T) {
+	c := postponedChecks{awaited: []identity{{Kind: "Topic", Name: "a"}, {Kind: "User", Name: "b"}}}
+	if host, brokers := c.isLast(identity{Kind: "Host"}), c.isLast(identity{Kind: "Kafka"}); host || !brokers {
+		t.Errorf("got the checks due after a host: %t, and after the brokers: %t; want false and true", host, brokers)
+	}
+}

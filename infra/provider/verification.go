@@ -155,12 +155,13 @@ type postponedChecks struct {
 	awaited []identity
 }
 
-// isLast records a removal, and reports whether it was the last awaited one.
+// isLast records a removal, and reports whether it was the last awaited one. If the brokers' resource is replaced, the engine
+// deletes only that one (see removeSkipped).
 func (c *postponedChecks) isLast(removed identity) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	before := len(c.awaited)
-	c.awaited = slices.DeleteFunc(c.awaited, func(i identity) bool { return i == removed })
+	c.awaited = slices.DeleteFunc(c.awaited, func(i identity) bool { return i == removed || removed.Kind == "Kafka" })
 	return before > 0 && len(c.awaited) == 0
 }
 
