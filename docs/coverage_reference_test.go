@@ -75,6 +75,7 @@ var coverage = []struct{ feature, tests string }{
 	{"`ops test`", "OpsTest_RunsCommandWithTemporaryCluster"},
 	{"Renames, previews and consents with the Pulumi CLI", "Program_KeepsDeclaredObjects, Program_PreviewNamesLosses, Program_HintsWorkAfterFaults"},
 	{"`Cluster` resources in Go and YAML", "Component_GoExampleSurvivesReplacedMachine, TestComponent_YAMLExample_Soak"},
+	{"Replica moves and verification with the Pulumi CLI", "TestProgram_Lifecycle_Soak, TestProgram_Verification_Soak"},
 	{"State in S3, with a mock server", "TestSharedStateInS3_Soak"},
 }
 

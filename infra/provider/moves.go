@@ -69,7 +69,7 @@ func (e *Env) newMoves(ctx context.Context, admin *cluster.Admin, c inventory.Cl
 	}
 }
 
-// stackDir returns the directory in which ops keeps the stack's local files, or "" if the project has none.
+// stackDir returns the directory in which ops keeps the stack's local files, or "" if the project has no .weir.
 func (e *Env) stackDir(ctx context.Context) string {
 	root, stack := e.root(), recorder.From(ctx).Stack()
 	if e.Render == nil { // ops need not run in its project

@@ -14,8 +14,8 @@ import (
 	"weir/provision/component/catalog"
 )
 
-// updateState is what the phases of an update know about its other resources. All resources of a cluster have the same provider,
-// and the program declares a phase only after those that precede it. The zero value is ready to use.
+// updateState describes the other resources of an update to its phases. All resources of a cluster have the same provider,
+// and the program declares a phase only after the resources that precede it. The zero value is ready to use.
 type updateState struct {
 	// brokers maps the names of the clusters to their brokerChange.
 	brokers sync.Map

@@ -24,7 +24,7 @@ func TestVerification(t *testing.T) {
 	for name, c := range map[string]struct {
 		healthy bool
 		prepare func(*Env)
-		// want is a part of the error of the update, and afterRemoval that of the user's deletion.
+		// want and afterRemoval match the errors of the update and of the user's deletion.
 		want, afterRemoval string
 	}{
 		"healthy":   {healthy: true, prepare: func(*Env) {}},

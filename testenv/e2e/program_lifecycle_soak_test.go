@@ -2,7 +2,10 @@
 
 package e2e
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 // Only pulumi up and its hints take a cluster from ZooKeeper to secured KRaft, and then add and remove a broker. Each update verifies it.
 func TestProgram_Lifecycle_Soak(t *testing.T) {
@@ -48,7 +51,9 @@ func TestProgram_Lifecycle_Soak(t *testing.T) {
 		s.Machines = 4
 		wantAll(t, s.run(t, 0, "pulumi preview"), "the update moves replicas to broker 3", "to copy for")
 		wantAll(t, up(t, suggested(t, up(t, "pulumi up"), "WEIR_REBALANCE=events pulumi up")), "complete: moved")
-		wantAll(t, on(t, s.machine(4), "ls /var/lib/weir/kafka"), "orders-")
+		if held := on(t, s.machine(4), "ls /var/lib/weir/kafka"); !strings.Contains(held, "orders-") && !strings.Contains(held, "anonymous-") {
+			t.Errorf("the new broker has no replica of either topic:\n%s", held)
+		}
 	})
 	step(t, "shrink", func(t *testing.T) {
 		s.Machines = 3

@@ -86,7 +86,7 @@ func (a commands) withReassignment(ctx context.Context, f moveFlags, output app.
 	return do(moveRun{run, s, logs, name})
 }
 
-// begin opens the record of moves, and completes what an earlier run left. A dry run does neither.
+// begin opens the record of moves, and completes an earlier run's batch. A dry run does neither.
 func (a commands) begin(ctx context.Context, run *moveRun, k *app.Consent) (end func() error, err error) {
 	if k.DryRun {
 		return func() error { return nil }, nil

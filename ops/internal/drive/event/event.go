@@ -1,4 +1,4 @@
-// Package event holds what an engine operation reports. It is separate from drive, so that packages that only print
+// Package event holds the results of an engine operation. It is separate from drive, so that packages that only print
 // results do not link the Pulumi engine.
 package event
 

@@ -4,7 +4,7 @@ import "io"
 
 // restartRecords holds the files that rolling restarts store on a machine. Writing them is not a [Mutation], because they affect no node.
 type restartRecords struct {
-	// roll is the record of the unfinished rolling restarts, and moves that of the reassignments.
+	// roll and moves are the records of the unfinished rolling restarts and reassignments.
 	roll, moves string
 	// hookDue is true if the marker of the afterRestart hook exists, and hookPID is the invocation that it holds.
 	hookDue bool

@@ -20,7 +20,7 @@ const InternalReplicas = 3
 const ProbeTopic = "weir-verify"
 
 // InternalWritePause is the effect of [Run.PlanInternal] on clients. Kafka caps min.insync.replicas at the number of replicas,
-// which includes those that are being added.
+// which includes the replicas that are being added.
 const InternalWritePause = "if a partition has fewer than min.insync.replicas, it will reject writes while it is copied, which delays offset commits"
 
 // InternalFactor returns the replication factor that the internal topics can have once some of the brokers have joined, or 0 if

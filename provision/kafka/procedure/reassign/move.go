@@ -23,8 +23,8 @@ const maxDrainPasses = 10
 // Planner plans moves for the cluster as it is in view.
 type Planner func(ctx context.Context, view cluster.View) ([]Move, error)
 
-// Move carries out a plan with a canary, and elects the preferred leaders after each of its phases. remaining plans what is left
-// afterwards, because topics may have been created, recreated or extended meanwhile; it may be nil. A drain moves those partitions
+// Move carries out a plan with a canary, and elects the preferred leaders after each of its phases. remaining plans the remainder
+// afterwards, because topics may have been created, recreated or extended concurrently; it may be nil. A drain moves those partitions
 // too, and any other run only reports them, because they were not part of the confirmed plan.
 func (r Run) Move(ctx context.Context, d Document, remaining Planner) error {
 	k := r.Session.Cluster.Kafka
@@ -38,7 +38,7 @@ func (r Run) Move(ctx context.Context, d Document, remaining Planner) error {
 	return cmp.Or(err, lost)
 }
 
-// whileDraining calls move. It cordons the drained brokers meanwhile, if the cluster supports that.
+// whileDraining calls move with the drained brokers cordoned, if the cluster supports that.
 func (r Run) whileDraining(ctx context.Context, move func() error) error {
 	if len(r.Drain) == 0 {
 		return move()
@@ -146,7 +146,7 @@ func electPreferred(ctx context.Context, admin *cluster.Admin, completed []Move)
 	return view, err
 }
 
-// remainderOf returns the planner for what is left of a wish. It ignores topics that were deleted, and it never changes the
+// remainderOf returns the planner for the remainder of a request. It ignores topics that were deleted, and it never changes the
 // replication factor of a partition that a drain finds later.
 func remainderOf(w Request) Planner {
 	return func(_ context.Context, view cluster.View) ([]Move, error) {
@@ -181,7 +181,7 @@ func ShowRequested(view cluster.View, moves []Move, sizes map[int32]adminapi.Dis
 	return d
 }
 
-// RemainderOf returns the planner for what is left of a request. It reads the disks again, because the moves change the free space.
+// RemainderOf returns the planner for the remainder of a request. It reads the disks again, because the moves change the free space.
 func (r Run) RemainderOf(w Request) Planner {
 	return func(ctx context.Context, view cluster.View) ([]Move, error) {
 		return remainderOf(r.Complete(ctx, view, w))(ctx, view)

@@ -67,7 +67,7 @@ func (r Run) PlanJoin(ctx context.Context, joined []int32) (Document, error) {
 	return r.PlanRebalance(ctx, view, w)
 }
 
-// ProposeJoin previews [Run.PlanJoin] for brokers that are given as their racks by id. It assumes disks of average size for those that
+// ProposeJoin previews [Run.PlanJoin] for brokers that are given as their racks by id. It assumes disks of average size for brokers that
 // are not running yet. The result is nil if nothing would move.
 func (r Run) ProposeJoin(ctx context.Context, joining map[int32]string) (*Proposal, error) {
 	w := RebalanceOptions{To: slices.Sorted(maps.Keys(joining))}

@@ -37,7 +37,7 @@ type storedRecord struct {
 	// ClusterID distinguishes the record from one of an earlier cluster on the same machines.
 	ClusterID string    `json:"clusterId,omitempty"`
 	Updated   time.Time `json:"updated"`
-	// Holder identifies the workstation whose run is using the record. It is empty once that run has ended.
+	// Holder identifies the workstation whose run is using the record. It is empty once that run has exited.
 	Holder string `json:"holder,omitempty"`
 }
 
