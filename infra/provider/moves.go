@@ -96,21 +96,23 @@ func (e *Env) withRecord(ctx context.Context, run reassign.Run, do func(reassign
 
 // move completes any earlier reassignment, and then plans and runs another.
 func (e *Env) move(ctx context.Context, run reassign.Run, plan func(reassign.Run) (reassign.Document, reassign.Planner, error)) error {
-	return e.withRecord(ctx, run, func(run reassign.Run, left reassign.Record) error {
-		if err := run.Resume(ctx, left, nil); err != nil {
-			return err
-		}
-		d, remaining, err := plan(run)
-		if err != nil || len(d.Moves) == 0 {
-			return err
-		}
-		for _, warning := range d.Warnings {
-			run.Warn(warning)
-		}
-		run.OnResult("moving replicas: " + d.Summary(run.Rate))
-		recorder.From(ctx).BeginMoves()
-		return run.Move(ctx, d, remaining)
-	})
+	return e.withRecord(ctx, run, func(run reassign.Run, left reassign.Record) error { return resumeAndMove(ctx, run, left, plan) })
+}
+
+func resumeAndMove(ctx context.Context, run reassign.Run, left reassign.Record, plan func(reassign.Run) (reassign.Document, reassign.Planner, error)) error {
+	if err := run.Resume(ctx, left, nil); err != nil {
+		return err
+	}
+	d, remaining, err := plan(run)
+	if err != nil || len(d.Moves) == 0 {
+		return err
+	}
+	for _, warning := range d.Warnings {
+		run.Warn(warning)
+	}
+	run.OnResult("moving replicas: " + d.Summary(run.Rate))
+	recorder.From(ctx).BeginMoves()
+	return run.Move(ctx, d, remaining)
 }
 
 // once adapts the result of a planner whose moves are not planned again.

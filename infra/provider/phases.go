@@ -72,7 +72,7 @@ func withPhases(provider p.Provider, env *Env) p.Provider {
 		env.update.latest.add(req.Urn, req.State)
 		switch kind := req.Urn.Type().Name(); {
 		case kind == "Rebalance":
-			ctx, _ = env.Runs.Open(scoped(ctx, req.Urn), req.Urn, false)
+			ctx, _ = env.Runs.Open(env.rendering(scoped(ctx, req.Urn), req.Urn, req.Inputs), req.Urn, false)
 			return p.DiffResponse{HasChanges: Rebalance{env}.isDue(ctx, textAt(req.Inputs, "cluster"), decodeLeniently[RebalanceState](req.State))}, nil
 		case kind == "Verification":
 			return p.DiffResponse{HasChanges: Verification{env}.isDue(scoped(ctx, req.Urn), req)}, nil

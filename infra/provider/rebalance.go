@@ -14,6 +14,7 @@ import (
 
 	"weir/infra/internal/config"
 	"weir/infra/provider/internal/lifecycle"
+	"weir/infra/provider/internal/recorder"
 	"weir/provision/inventory"
 	"weir/provision/kafka/client/adminpool"
 	"weir/provision/kafka/procedure/demotion"
@@ -85,6 +86,9 @@ func (r Rebalance) isDue(ctx context.Context, cluster string, state RebalanceSta
 		return false
 	}
 	left, demoted := leftovers(ctx, run.Session)
+	if slices.ContainsFunc(left.Joining, func(id int32) bool { return slices.Contains(state.Unconfirmed, int(id)) }) { // its consent was for one run
+		recorder.Warn(ctx, "the rebalance onto "+reassign.NameBrokers(left.Joining)+" is unfinished; to resume it, run `ops up --yes-rebalance`")
+	}
 	return !left.Empty() || demoted
 }
 

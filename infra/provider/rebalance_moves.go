@@ -2,6 +2,7 @@ package provider
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -66,7 +67,7 @@ func (s scaleOut) preview(ctx context.Context) {
 	}
 	start := "the update moves replicas to " + reassign.NameBrokers(s.targets())
 	if !s.allowed {
-		start = "only with " + s.command() + ", " + start
+		start = "if you confirm it with " + s.command() + ", " + start
 	}
 	if proposal, err := s.run.ProposeJoin(ctx, s.racks); err != nil {
 		recorder.Warn(ctx, "cannot preview the rebalance: "+err.Error())
@@ -93,7 +94,14 @@ func (s scaleOut) apply(ctx context.Context) error {
 		recorder.Warn(ctx, reassign.NameBrokers(s.targets())+" joined the cluster; to rebalance partitions, run `ops balance` or "+s.command())
 		return nil
 	}
-	return s.env.move(ctx, s.run, func(run reassign.Run) (reassign.Document, reassign.Planner, error) {
-		return once(run.PlanJoin(ctx, s.targets()))
+	return s.env.withRecord(ctx, s.run, func(run reassign.Run, left reassign.Record) error {
+		err := resumeAndMove(ctx, run, left, func(run reassign.Run) (reassign.Document, reassign.Planner, error) {
+			d, err := run.PlanJoin(ctx, s.targets())
+			return once(d, errors.Join(err, run.Log.SetJoining(s.targets())))
+		})
+		if err != nil {
+			return err
+		}
+		return run.Log.SetJoining(nil)
 	})
 }

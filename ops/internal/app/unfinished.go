@@ -127,7 +127,8 @@ func (a *App) UnfinishedWith(ctx context.Context, s *opsconn.Session, query func
 	go func() { moves <- a.MoveRecord(ctx, s) }()
 	f := a.RecordedFacts(s.Cluster)
 	query(&f)
-	f.Roll, f.Draining = <-roll, (<-moves).Drained()
+	left := <-moves
+	f.Roll, f.Draining, f.Joining = <-roll, left.Drained(), left.Joining
 	if command := <-resume; command != "" && a.RunInProgress(reassignCommands...) == "" {
 		f.Recovery = command
 	}

@@ -109,3 +109,21 @@ func TestScaling_AddsReplicasToInternalTopics(t *testing.T) {
 		}
 	}
 }
+
+func TestScaling_KilledRebalanceIsReportedUntilItFinishes(t *testing.T) {
+	for _, resume := range []string{unattendedUp + " --yes-rebalance", "balance --sample 0 --yes"} {
+		t.Run(resume, func(t *testing.T) {
+			s := newDiskScenario(t, "four:1")
+			s.must("add up rebalance@2 wait")
+			s.newRunner()
+			s.mustOps("topic reassign --remove-throttles --yes")
+			for _, want := range []bool{true, false} {
+				if plan := s.stdout("preview -o json"); strings.Contains(plan, "the rebalance onto broker 5 is unfinished") != want {
+					s.fatalf("got the plan %s, want a warning: %t", plan, want)
+				}
+				s.mustOps(resume)
+			}
+			s.wantReplicasOn(5, true)
+		})
+	}
+}

@@ -114,7 +114,7 @@ func (a commands) balanceBrokers(ctx context.Context, run moveRun, r balanceRequ
 		return err
 	}
 	if len(d.Moves) == 0 {
-		return a.showBalanced(run, d, r)
+		return errors.Join(a.showBalanced(run, d, r), r.finish(run))
 	}
 	if err := a.Show(r.format, d, func(w io.Writer, style table.Style) error {
 		return movetable.WriteRebalance(w, d, d.Summary(run.Rate), style)
@@ -131,7 +131,18 @@ func (a commands) balanceBrokers(ctx context.Context, run moveRun, r balanceRequ
 			return err
 		}
 	}
-	return a.move(ctx, run, d, nil)
+	if err := a.move(ctx, run, d, nil); err != nil {
+		return err
+	}
+	return r.finish(run)
+}
+
+// finish records that a balance of all topics has replaced the unfinished rebalance of an update.
+func (r balanceRequest) finish(run moveRun) error {
+	if r.consent.DryRun || len(r.topics) > 0 {
+		return nil
+	}
+	return run.Log.SetJoining(nil)
 }
 
 // planRebalance plans the moves that balance the brokers, by traffic too if sample is not zero.

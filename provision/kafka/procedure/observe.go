@@ -26,6 +26,8 @@ type Facts struct {
 	Reassignments []adminapi.Reassignment
 	// Draining lists the brokers that a running or interrupted drain has cordoned.
 	Draining []int32
+	// Joining lists the new brokers of a running or interrupted rebalance.
+	Joining []int32
 	// Rebuilds describes the rebuilds that are running or were interrupted.
 	Rebuilds Rebuilds
 	// Restoring lists the topics into which a restore is running or was interrupted.
@@ -103,6 +105,9 @@ func Observe(f Facts) (o Observation) {
 	}
 	if drain, resume := f.draining(); resume != "" {
 		o.Unfinished, o.ResumeDrain = append(o.Unfinished, drain), resume
+	} else if f.Applied.Kafka != nil && slices.ContainsFunc(f.Joining, func(id int32) bool { return has(f.Applied.Kafka.Brokers, id) }) {
+		o.Unfinished = append(o.Unfinished, Unfinished{either(len(f.Reassignments) > 0, Reassignment, Rebalance), "rebalance onto new brokers",
+			[]string{"move the remaining replicas", "remove the throttles"}, "unless it is still running, resume it with `ops balance`"})
 	} else if len(f.Reassignments) > 0 {
 		o.Unfinished = append(o.Unfinished, f.reassigning())
 	}
@@ -321,7 +326,7 @@ func (f Facts) paused() (all []Unfinished) {
 	return all
 }
 
-func either(condition bool, yes, no string) string {
+func either[T any](condition bool, yes, no T) T {
 	if condition {
 		return yes
 	}

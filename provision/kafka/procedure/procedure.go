@@ -59,6 +59,8 @@ const (
 	// drain has that kind while no replica moves, and conflicts with nothing.
 	Reassignment Kind = "reassignment"
 	Drain        Kind = "drain"
+	// Rebalance is like an unfinished Drain, for the moves to new brokers.
+	Rebalance Kind = "rebalance"
 	// DiskRepair deletes replicas from a full disk, and restarts their broker.
 	DiskRepair Kind = "disk-repair"
 	// Maintenance keeps leadership off a broker. As a request, it also covers ending that.

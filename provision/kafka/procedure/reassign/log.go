@@ -130,10 +130,20 @@ func (l *Log) holds(t Throttle) bool { return slices.Contains(l.held, t) }
 
 // Write replaces the record of the current batch.
 func (l *Log) Write(r Record) error {
+	r.Joining = l.batch.Joining
 	l.batch = r
 	r.Throttles = slices.Concat(r.Throttles, l.held)
 	l.records <- r
 	return <-l.results
+}
+
+// SetJoining replaces [Record.Joining].
+func (l *Log) SetJoining(ids []int32) error {
+	if slices.Equal(ids, l.batch.Joining) {
+		return nil
+	}
+	l.batch.Joining = ids
+	return l.Write(l.batch)
 }
 
 // Close releases the record. It must be called once.

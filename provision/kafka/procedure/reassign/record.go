@@ -15,6 +15,8 @@ type Record struct {
 	Throttles []Throttle `json:"throttles"`
 	// Stalled is true if the run gave up on the moves, so that the next run applies its own throttle to them.
 	Stalled bool `json:"stalled,omitempty"`
+	// Joining lists the new brokers of an unfinished rebalance. It stays on record through other reassignments.
+	Joining []int32 `json:"joining,omitempty"`
 }
 
 // Empty reports whether the record has no moves or throttles.

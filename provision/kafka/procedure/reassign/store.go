@@ -53,7 +53,7 @@ func (r storedRecord) of(clusterID string) Record {
 func (s *Session) ReadRecord(ctx context.Context) Record {
 	local, _ := s.Store.readLocal()
 	r := s.Store.newest(ctx, local)
-	if r.Empty() {
+	if r.Empty() && len(r.Joining) == 0 {
 		return Record{}
 	}
 	view, _ := s.View(ctx) // a stopped cluster is presumably the same one
