@@ -98,6 +98,7 @@ func (i *interruption) explain(ctx context.Context, err error, partial *p.Initia
 		return err
 	}
 	reword := func(text string) string {
+		text, _ = hint.Split(text) // the hints for a failure do not apply
 		return strings.ReplaceAll(text, context.Canceled.Error(), "the run was interrupted") + "\n" + hint.Line("to resume, run the same command again")
 	}
 	for n, reason := range value(partial).Reasons {

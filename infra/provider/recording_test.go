@@ -12,7 +12,7 @@ import (
 )
 
 func TestWithRecording_ReportsInterruptionOfPulumiCLI(t *testing.T) {
-	const cause = "create topic t: context canceled"
+	const cause = "create topic t: context canceled\nhint: check the brokers"
 	for outcome, want := range map[runlog.Outcome]string{
 		runlog.Failed:      cause,
 		runlog.Interrupted: "create topic t: the run was interrupted\nhint: to resume, run the same command again",

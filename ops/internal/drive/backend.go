@@ -138,6 +138,7 @@ func (p Project) LocalFiles(stack string) map[string]string {
 		"secrets passphrase":  p.PassphraseFile(),
 		"run logs":            string(p.Runs(stack)),
 		"container host keys": filepath.Join(p.StackDir(stack), "known_hosts"),
+		"container SSH key":   filepath.Join(p.StackDir(stack), "id_ed25519"),
 	} {
 		if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
 			here[what] = path
