@@ -301,7 +301,7 @@ bin/openjdk21:
 	$(CONDA) create --quiet --yes --prefix "$(CURDIR)/$@" --override-channels --channel conda-forge openjdk=21
 
 clean: ## remove build output, but keep stacks and their state
-	rm -rf bin/ops bin/pulumi-resource-weir bin/pulumi-language-go bin/jobs bin/bench bin/imports bin/apidiff bin/prefetch bin/e2e.test bin/times coverage.out
+	rm -rf bin/ops bin/pulumi-resource-weir bin/pulumi-language-go bin/jobs bin/bench bin/days bin/imports bin/apidiff bin/prefetch bin/e2e.test bin/times coverage.out
 
 .PHONY: setup
 setup:

@@ -1,6 +1,7 @@
 package days
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"weir/testenv"
 )
 
 // An action draws its arguments, and performs one or more steps. It may do nothing if the cluster offers no occasion.
@@ -32,6 +35,7 @@ func actions() []action {
 		{"ops topic delete-records", 4, 2, (*day).deleteRecords},
 		{"ops config set", 8, 3, func(d *day) { d.configureTopic("ops config set topic %s", " ") }},
 		{"ops config set", 6, 3, (*day).configureBrokers},
+		{"ops config set", 3, 0, (*day).tryExtremeValue},
 		{"ops group reset", 10, 3, (*day).resetGroup},
 		{"ops group delete", 3, 1, (*day).deleteGroup},
 		{"ops up", 12, 3, (*day).editStackFile},
@@ -44,10 +48,12 @@ func actions() []action {
 		{"ops balance", 3, 1, harmless("ops balance --sample 0 --yes")},
 		{"ops disk balance", 1, 1, harmless("ops disk balance --yes")},
 		{"ops topic elect", 2, 1, harmless("ops topic elect --yes")},
-		{"ops stack refresh", 1, 1, harmless("ops stack refresh")},
+		{"ops stack refresh", 1, 1, (*day).refresh},
 		{"ops disk free", 1, 1, func(d *day) { d.perform(step{line: "ops disk free --yes " + machine(d.broker())}) }},
 		{"ops roll", 2, 1, (*day).roll},
 		{"", 4, 0, (*day).stopBroker},
+		{"", 2, 4, (*day).reboot},
+		{"", 3, 0, (*day).changeDirectory},
 		{"", 8, 2, (*day).createAsClient},
 		{"", 6, 2, (*day).configureAsClient},
 		{"", 6, 2, (*day).deleteAsClient},
@@ -62,6 +68,9 @@ func (d *day) act() {
 		if d.stopped != 0 || d.moving != "" {
 			a.weight = a.overlapping
 		}
+		if a.command == "ops up" && d.usesPulumi() { // it has more variations
+			a.weight *= 3
+		}
 		all = append(all, slices.Repeat([]action{a}, a.weight)...)
 	}
 	if len(d.observed.replicas) == 0 { // most actions need a topic
@@ -75,6 +84,14 @@ func (d *day) act() {
 // harmless returns an action that must not change the ledger.
 func harmless(line string) func(*day) {
 	return func(d *day) { d.perform(step{line: line, routine: true}) }
+}
+
+func (d *day) refresh() {
+	line := "ops stack refresh"
+	if d.usesPulumi() {
+		line = "pulumi refresh --yes --skip-preview"
+	}
+	harmless(line)(d)
 }
 
 func (d *day) createTopic() {
@@ -161,6 +178,21 @@ func (d *day) configureBrokers() {
 	})
 }
 
+// tryExtremeValue sets a dynamic broker setting. weir may refuse or restore it, but every broker must be serving afterwards, and
+// an accepted value must be removable.
+func (d *day) tryExtremeValue() {
+	command, name := "ops config set broker "+pick(d, []string{"all", "all", strconv.Itoa(d.broker())}), pick(d, extremeSettings)
+	s, began := step{line: command + " " + name + "=" + pick(d, extremeValues) + " --yes"}, time.Now()
+	d.script = append(d.script, s.line)
+	r := d.run(s.line)
+	if d.awaitInSync(r); r.code != 0 {
+		d.conclude(s, r, began)
+		return
+	}
+	d.t.Logf("    %s was accepted", s.line) // no check runs with the value, because it may reject every write
+	d.perform(step{line: command + " --unset " + name + " --yes", routine: true})
+}
+
 // position returns an offset that is within the log of every partition of a topic, and stays there.
 func (d *day) position(name string) (offset int64, found bool) {
 	t, exists := d.facts.topic(name)
@@ -233,8 +265,8 @@ func (d *day) editStackFile() {
 		setting, value := d.settingEdit(t.config)
 		facts(t.config).set(value, setting)
 	}
-	consent := d.flag(60, "--yes-delete-data")
-	d.update(next, consent, routine && consent != "")
+	consent := d.chance(60)
+	d.update(next, consent, routine && consent)
 }
 
 // declareInternal applies a stack file that declares an internal topic, and then reverts that edit.
@@ -243,9 +275,9 @@ func (d *day) declareInternal(name string) {
 	t.partitions += 3
 	next.topics[name] = t
 	d.declare(next)
-	r := d.perform(step{line: "ops up --yes --no-verify" + d.flag(60, "--yes-delete-data"), effect: previous.applyTo, optional: true})
+	r := d.perform(step{line: d.up(d.chance(60)), effect: previous.applyTo, optional: true})
 	if d.declare(previous); r.code == 0 {
-		d.perform(d.advised("ops up --yes --no-verify"))
+		d.perform(d.advised(d.up(false)))
 	}
 }
 
@@ -300,7 +332,7 @@ func (d *day) moveSlowly() {
 	d.script = append(d.script, fmt.Sprintf("head -c %d /dev/zero | tr '\\0' x | fold -w %d | kcat -b $B -P -t %s -p 0 -k 0", slowBytes, fillerBytes, name), line+" &")
 	began, done := time.Now(), make(chan result, 1)
 	go func() {
-		r, err := d.project.ops(d.t.Context(), strings.Fields(line)[1:]...)
+		r, err := d.project.run(d.t.Context(), line)
 		if err != nil {
 			d.t.Errorf("%s: %v", line, err)
 		}
@@ -350,7 +382,7 @@ func (d *day) enableMaintenance() {
 	}
 	if d.chance(50) {
 		r := d.perform(step{line: fmt.Sprintf("ops drain %d --yes", id)})
-		d.maintenance[id] = r.code == 0 && strings.Contains(d.ops("ops status").output, fmt.Sprintf("broker %d on %s is in maintenance", id, machine(id)))
+		d.maintenance[id] = r.code == 0 && strings.Contains(d.run("ops status").output, fmt.Sprintf("broker %d on %s is in maintenance", id, machine(id)))
 	}
 }
 
@@ -367,7 +399,7 @@ func (d *day) roll() {
 	d.perform(step{line: "ops roll --yes " + gateTimeout + d.flag(75, "--only "+machine(d.broker())), routine: true})
 }
 
-// stopBroker runs other commands while a broker is stopped. Only weir starts it again.
+// stopBroker runs other commands while a broker is stopped. Only weir or a reboot starts it again.
 func (d *day) stopBroker() {
 	id := d.broker()
 	d.perform(step{
@@ -389,5 +421,41 @@ func (d *day) stopBroker() {
 	})
 	for n := 1 + d.random.IntN(5); n > 0 && d.stopped != 0; n-- {
 		d.act()
+	}
+}
+
+// reboot restarts a machine without weir, cleanly or by killing its processes. It prefers the machine of a stopped broker.
+func (d *day) reboot() {
+	if d.moving != "" {
+		return
+	}
+	m := testenv.Machine{Stack: stack, Name: machine(cmp.Or(d.stopped, d.broker()))}
+	stop, flags := m.Stop, d.flag(50, "--signal KILL")
+	if flags != "" {
+		stop = m.Kill
+	}
+	d.perform(step{line: "docker restart" + flags + " weir-" + stack + "-" + m.Name, request: func(context.Context, client) error {
+		if err := errors.Join(stop(d.t.Context()), m.Start(d.t.Context())); err != nil {
+			d.t.Fatal(err)
+		}
+		d.awaitInSync(result{})
+		return nil
+	}})
+}
+
+// rejoinTimeout allows for the start of a broker on a busy host.
+const rejoinTimeout = 2 * time.Minute
+
+// awaitInSync waits until all brokers serve, and all replicas are in sync.
+func (d *day) awaitInSync(r result) {
+	for deadline := time.Now().Add(rejoinTimeout); ; {
+		problems := d.settle(func(ctx context.Context, c client) ([]string, error) { return c.lagging(ctx), nil })
+		if len(problems) == 0 {
+			return
+		}
+		if time.Now().After(deadline) {
+			d.fault(r, "the cluster has not recovered: %s", strings.Join(problems, "\n"))
+			return
+		}
 	}
 }

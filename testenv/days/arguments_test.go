@@ -24,6 +24,17 @@ var (
 	clusterSettings = []string{"log.retention.ms=3600000", "log.retention.ms=2592000000", "log.retention.ms=-1", "max.connections=5000"}
 )
 
+// These dynamic broker settings delete no records. log.cleaner.threads is omitted, because Kafka does not limit its growth, and
+// the containers share the host's threads.
+var (
+	extremeSettings = []string{
+		"log.cleaner.io.buffer.size", "log.cleaner.io.buffer.load.factor", "log.cleaner.io.max.bytes.per.second", "log.segment.bytes",
+		"log.index.size.max.bytes", "log.index.interval.bytes", "log.roll.ms", "log.flush.interval.messages", "message.max.bytes",
+		"num.io.threads", "num.network.threads", "num.replica.fetchers", "producer.id.expiration.ms",
+	}
+	extremeValues = []string{"-1", "0", "1", "1", "2000000000", "2147483647", "9223372036854775807"}
+)
+
 const (
 	perBrokerSetting = "max.connections.per.ip"
 	// fileSetting is a dynamic setting that the stack file declares.

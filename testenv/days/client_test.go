@@ -31,7 +31,7 @@ type client struct {
 func withClient(ctx context.Context, seeds []string, use func(context.Context, client) error, options ...kgo.Opt) error {
 	raw, err := kgo.NewClient(append(options, kgo.SeedBrokers(seeds...), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.DisableClientMetrics(),
 		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.DisableIdempotentWrite(), kgo.RecordRetries(3), kgo.ProducerLinger(0),
-		kgo.MetadataMinAge(100*time.Millisecond), kgo.FetchMaxWait(100*time.Millisecond))...)
+		kgo.MetadataMinAge(100*time.Millisecond))...)
 	if err != nil {
 		return err
 	}
@@ -216,29 +216,75 @@ func (c client) ranges(ctx context.Context, partitions []partition) (map[partiti
 	return all, nil
 }
 
-// read returns all records of the partitions. It fails if retention deletes some concurrently.
-func (c client) read(ctx context.Context, ranges map[partition]logRange) (records, error) {
-	read, unread := records{}, map[partition]int64{}
-	from := map[string]map[int32]kgo.Offset{}
-	for p, r := range ranges {
-		if r.start < r.end {
-			if from[p.topic] == nil {
-				from[p.topic] = map[int32]kgo.Offset{}
+// readReplicas returns the records of the partitions on each broker that has an in-sync replica. It fails if retention deletes
+// some concurrently.
+func (c client) readReplicas(ctx context.Context, partitions []partition) (map[int32]records, error) {
+	m, err := c.Metadata(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all := map[int32]records{}
+	for _, id := range m.Brokers.NodeIDs() {
+		all[id] = records{}
+		for _, p := range partitions {
+			if t := m.Topics[p.topic]; slices.Contains(t.Partitions[p.id].ISR, id) {
+				if all[id][p], err = readReplica(ctx, c.raw.Broker(int(id)), p, t.ID); err != nil {
+					return nil, fmt.Errorf("read %s-%d on broker %d: %w", p.topic, p.id, id, err)
+				}
 			}
-			from[p.topic][p.id], unread[p] = kgo.NoResetOffset().At(r.start), r.end
 		}
 	}
-	for c.raw.AddConsumePartitions(from); len(unread) > 0; {
-		fetches := c.raw.PollFetches(ctx)
-		if err := fetches.Err(); err != nil {
-			return nil, fmt.Errorf("read up to the offsets %v: %w", unread, err)
-		}
-		fetches.EachRecord(func(r *kgo.Record) {
-			p := partition{r.Topic, r.Partition}
-			if read[p] = append(read[p], recordOf(r)); r.Offset+1 >= unread[p] {
-				delete(unread, p)
-			}
-		})
+	return all, nil
+}
+
+// readReplica reads up to the replica's own high watermark. A follower serves consumers too (KIP-392).
+func readReplica(ctx context.Context, broker *kgo.Broker, p partition, topicID kadm.TopicID) (read []record, err error) {
+	from, request := kmsg.NewFetchRequestTopicPartition(), kmsg.NewPtrFetchRequest()
+	from.Partition, from.PartitionMaxBytes = p.id, 2*slowBytes
+	if from.FetchOffset, err = logStart(ctx, broker, p); err != nil {
+		return nil, err
 	}
-	return read, nil
+	for {
+		request.Topics = []kmsg.FetchRequestTopic{{Topic: p.topic, TopicID: topicID, Partitions: []kmsg.FetchRequestTopicPartition{from}}}
+		response, err := request.RequestWith(ctx, broker)
+		if err != nil || len(response.Topics) == 0 {
+			return nil, cmp.Or(err, errors.New("the response is empty"))
+		}
+		fetched, next := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{Offset: from.FetchOffset}, &response.Topics[0].Partitions[0], kgo.DefaultDecompressor(), nil)
+		fetched.EachRecord(func(r *kgo.Record) { read = append(read, recordOf(r)) })
+		if fetched.Err != nil || next >= fetched.HighWatermark || next == from.FetchOffset {
+			return read, fetched.Err
+		}
+		from.FetchOffset = next
+	}
+}
+
+func logStart(ctx context.Context, broker *kgo.Broker, p partition) (int64, error) {
+	const debuggingReplica, earliest = -2, -2 // a follower responds only to that replica id
+	at, request := kmsg.NewListOffsetsRequestTopicPartition(), kmsg.NewPtrListOffsetsRequest()
+	at.Partition, at.Timestamp, request.ReplicaID = p.id, earliest, debuggingReplica
+	request.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: p.topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{at}}}
+	response, err := request.RequestWith(ctx, broker)
+	if err != nil {
+		return 0, err
+	}
+	found := response.Topics[0].Partitions[0]
+	return found.Offset, kerr.ErrorForCode(found.ErrorCode)
+}
+
+// lagging describes the brokers that are not serving, and the partitions with a replica that is not in sync.
+func (c client) lagging(ctx context.Context) (all []string) {
+	m, err := c.Metadata(ctx)
+	for id := int32(1); id <= brokers && err == nil; id++ {
+		_, err = c.settingsOn(ctx, id, nil)
+	}
+	if err != nil {
+		return []string{err.Error()}
+	}
+	m.Topics.EachPartition(func(p kadm.PartitionDetail) {
+		if len(p.ISR) < len(p.Replicas) || p.Leader < 0 {
+			all = append(all, fmt.Sprintf("%s-%d has the replicas %v and the ISR %v", p.Topic, p.Partition, p.Replicas, p.ISR))
+		}
+	})
+	return all
 }

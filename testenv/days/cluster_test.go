@@ -19,10 +19,12 @@ import (
 	"weir/testenv"
 )
 
-var programs = flag.String("programs", "../../bin", "the bin directory of the build to test")
+var (
+	programs = flag.String("programs", "../../bin", "the bin directory of the build to test")
+	subnet   = flag.String("subnet", "172.30.180", "the first three octets of the machines' addresses")
+)
 
 const (
-	subnet  = "172.30.180"
 	brokers = 4
 	// commandTimeout allows for a rolling restart on a busy host.
 	commandTimeout = 10 * time.Minute
@@ -44,6 +46,8 @@ const (
 // declaration is the content of the stack file.
 type declaration struct {
 	zookeeper bool
+	// resource is the name of the Cluster resource, if a Pulumi program declares the cluster instead.
+	resource string
 	// strict is requireConfirmation.
 	strict bool
 	// fileValue is the value of fileSetting.
@@ -64,9 +68,9 @@ func (d declaration) String() string { return d.format(d.fileValue, d.topicList(
 
 func (d declaration) format(fileValue, topics string) string {
 	var text strings.Builder
-	fmt.Fprintf(&text, "config:\n  weir:cluster:\n    requireConfirmation: %t\n    containers: {subnet: %s.0/24}\n    machines:\n", d.strict, subnet)
+	fmt.Fprintf(&text, "config:\n  weir:cluster:\n    requireConfirmation: %t\n    containers: {subnet: %s.0/24}\n    machines:\n", d.strict, *subnet)
 	for id := 1; id <= brokers; id++ {
-		fmt.Fprintf(&text, "      - {name: %s, address: %s.%d, container: true}\n", machine(id), subnet, 10+id)
+		fmt.Fprintf(&text, "      - {name: %s, address: %s.%d, container: true}\n", machine(id), *subnet, 10+id)
 	}
 	mode, version, extra := "kraft", "4.4.0", "broker.heartbeat.interval.ms: 500, "
 	if d.zookeeper {
@@ -104,33 +108,38 @@ func machine(id int) string { return fmt.Sprintf("k-%d", id) }
 
 func bootstrap(ids ...int) (addresses []string) {
 	for _, id := range ids {
-		addresses = append(addresses, fmt.Sprintf("%s.%d:9092", subnet, 10+id))
+		addresses = append(addresses, fmt.Sprintf("%s.%d:9092", *subnet, 10+id))
 	}
 	return addresses
 }
 
-// project is a directory with a stack file, in which ops runs.
-type project struct{ dir string }
+// project is a directory in which the commands run. tools is empty unless it has a Pulumi program.
+type project struct{ dir, tools string }
 
-func newProject(dir string) (project, error) {
-	for name, target := range map[string]string{"bin": *programs, "infra": "../../infra", "Pulumi.yaml": "../../Pulumi.yaml"} {
+// link adds a symbolic link for each name.
+func (p project) link(targets map[string]string) error {
+	for name, target := range targets {
 		target, err := filepath.Abs(target)
 		if err == nil {
-			err = os.Symlink(target, filepath.Join(dir, name))
+			err = os.Symlink(target, filepath.Join(p.dir, name))
 		}
 		if err != nil {
-			return project{}, err
+			return err
 		}
 	}
-	return project{dir}, nil
+	return nil
 }
 
-// declare replaces the cluster in the stack file, and keeps the lines that ops has added before it.
-func (p project) declare(d declaration) error {
+// declare replaces the cluster in the stack file, and keeps the lines that ops has added before it. It returns the
+// command that does the same.
+func (p project) declare(d declaration) (string, error) {
+	if d.resource != "" {
+		return p.declareProgram(d)
+	}
 	file := filepath.Join(p.dir, "Pulumi."+stack+".yaml")
 	old, err := os.ReadFile(file)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		return err
+		return "", err
 	}
 	text := d.String()
 	for line := range strings.Lines(string(old)) {
@@ -138,7 +147,7 @@ func (p project) declare(d declaration) error {
 			text = line + text
 		}
 	}
-	return os.WriteFile(file, []byte(text), 0o644)
+	return fmt.Sprintf("declare_topics %s '%s'", d.fileValue, d.topicList()), os.WriteFile(file, []byte(text), 0o644)
 }
 
 // result is the outcome of a command.
@@ -147,13 +156,16 @@ type result struct {
 	code           int
 }
 
-// ops runs a command. It returns an error only if the command could not start or did not finish.
-func (p project) ops(ctx context.Context, args ...string) (result, error) {
+// run runs a command line. It returns an error only if the command could not start or did not finish.
+func (p project) run(ctx context.Context, line string) (result, error) {
 	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
 	defer cancel()
 	var stdout, stderr bytes.Buffer
-	cmd := exec.CommandContext(ctx, filepath.Join(p.dir, "bin", "ops"), append(slices.Clone(args), "--stack", stack)...)
-	cmd.Dir, cmd.Env = p.dir, append(os.Environ(), "WEIR_ROOT="+p.dir, "NO_COLOR=1", "PULUMI_STACK=")
+	cmd := exec.CommandContext(ctx, "sh", "-c", "exec env "+line)
+	if args, isOps := strings.CutPrefix(line, "ops "); isOps {
+		cmd = exec.CommandContext(ctx, filepath.Join(p.dir, "bin", "ops"), append(strings.Fields(args), "--stack", stack)...)
+	}
+	cmd.Dir, cmd.Env = p.dir, slices.Concat(os.Environ(), []string{"WEIR_ROOT=" + p.dir, "NO_COLOR=1", "PULUMI_STACK="}, p.pulumiVariables())
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	err := cmd.Run()
 	if _, exited := errors.AsType[*exec.ExitError](err); exited {

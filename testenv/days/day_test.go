@@ -25,6 +25,8 @@ type day struct {
 	project project
 	// declared is the stack file's content.
 	declared declaration
+	// deletable holds the topics that a Pulumi program has declared with deleteData since its last complete update.
+	deletable map[string]bool
 
 	// facts and records are the ledger.
 	facts   facts
@@ -48,7 +50,7 @@ type day struct {
 
 // A step is a command, or a request of another client.
 type step struct {
-	// line is the command. It starts with ops unless request is set, and then is the equivalent with Kafka's tools.
+	// line is the command. If request is set, it is only the equivalent with Kafka's tools.
 	line    string
 	request func(context.Context, client) error
 	// effect changes the facts as the step does if it succeeds.
@@ -64,7 +66,7 @@ func (d *day) perform(s step) result {
 	d.script = append(d.script, s.line)
 	began := time.Now()
 	if s.request == nil {
-		return d.conclude(s, d.ops(s.line), began)
+		return d.conclude(s, d.run(s.line), began)
 	}
 	if err := d.withClient(s.request); err != nil {
 		return d.conclude(s, result{output: err.Error(), code: 1}, began)
@@ -72,12 +74,20 @@ func (d *day) perform(s step) result {
 	return d.conclude(s, result{}, began)
 }
 
-func (d *day) ops(line string) result {
-	r, err := d.project.ops(d.t.Context(), strings.Fields(line)[1:]...)
+func (d *day) run(line string) result {
+	r, err := d.project.run(d.t.Context(), line)
 	if err != nil {
 		d.t.Fatalf("%s: %v\n%s", line, err, r.output)
 	}
 	return r
+}
+
+// must runs a command that is not a step.
+func (d *day) must(line string) {
+	d.script = append(d.script, line)
+	if r := d.run(line); r.code != 0 {
+		d.t.Fatalf("%s: exit code %d\n%s", line, r.code, r.output)
+	}
 }
 
 func (d *day) conclude(s step, r result, began time.Time) result {
@@ -105,9 +115,9 @@ func (d *day) conclude(s step, r result, began time.Time) result {
 }
 
 var (
-	errorLine = regexp.MustCompile(`(?m)^error: .*|\A.*\z`)
+	errorLine = regexp.MustCompile(`(?m)^ *error: .*|\A.*\z`)
 	// commandWords matches the name of a command, without its arguments.
-	commandWords = regexp.MustCompile(`^ops (topic|config|group|maintenance|disk|quorum|stack) \S+|^ops \S+|^\S+`)
+	commandWords = regexp.MustCompile(`^ops (topic|config|group|maintenance|disk|quorum|stack) \S+|^ops \S+|pulumi \S+|^(kafka|docker)\S*`)
 )
 
 func commandOf(line string) string { return commandWords.FindString(line) }
@@ -154,6 +164,9 @@ func (d *day) checkFacts(s step, r result) {
 	}
 	if s.request == nil {
 		allowed = append(allowed, withoutNamedSettings(after, r.output))
+	}
+	if commandOf(s.line) == "pulumi up" {
+		allowed = append(allowed, d.withoutAbandoned(after))
 	}
 	problems := d.settle(func(ctx context.Context, c client) (_ []string, err error) {
 		if d.observed, err = c.observe(ctx); err != nil {
@@ -224,18 +237,21 @@ func (d *day) checkPlacement(s step, r result, before map[partition][]int32) {
 	}
 }
 
-// checkRecords reads all records of the partitions that have a leader.
+// checkRecords reads all records from every in-sync replica of the partitions that have a leader.
 func (d *day) checkRecords(r result) {
 	remaining := records{}
 	problems := d.settle(func(ctx context.Context, c client) (problems []string, err error) {
 		if d.ranges, err = c.ranges(ctx, d.observed.online); err != nil {
 			return nil, err
 		}
-		read, err := c.read(ctx, d.ranges)
-		for _, p := range d.observed.online {
-			var lost []int64
-			if remaining[p], lost = reconcile(d.records[p], read[p]); len(lost) > 0 {
-				problems = append(problems, fmt.Sprintf("%s-%d lost %d of %d records, from offset %d", p.topic, p.id, len(lost), len(d.records[p]), lost[0]))
+		maps.Copy(remaining, d.records)
+		byBroker, err := c.readReplicas(ctx, d.observed.online)
+		for id, read := range byBroker {
+			for p := range read {
+				var lost []int64
+				if remaining[p], lost = reconcile(remaining[p], read[p]); len(lost) > 0 {
+					problems = append(problems, fmt.Sprintf("%s-%d lost %d of %d records on broker %d, from offset %d", p.topic, p.id, len(lost), len(d.records[p]), id, lost[0]))
+				}
 			}
 		}
 		return problems, err

@@ -4,6 +4,7 @@ package days
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"maps"
 	"math/rand/v2"
@@ -23,19 +24,26 @@ var (
 const (
 	// maxFaults ends a day on a cluster that is damaged beyond use.
 	maxFaults = 12
+	// fullCheckInterval is the number of actions between the slower checks on a day with the Pulumi CLI, whose updates take longer.
+	fullCheckInterval = 15
 	// firstRetentionCheck is how long after its start a broker first applies retention, plus one check interval.
 	firstRetentionCheck = 33 * time.Second
 )
 
-func TestDays_KRaft_Soak(t *testing.T)     { runDay(t, false) }
-func TestDays_ZooKeeper_Soak(t *testing.T) { runDay(t, true) }
+func TestDays_KRaft_Soak(t *testing.T)     { runDay(t, declaration{}) }
+func TestDays_ZooKeeper_Soak(t *testing.T) { runDay(t, declaration{zookeeper: true}) }
+func TestDays_Pulumi_Soak(t *testing.T)    { runDay(t, declaration{resource: "events"}) }
 
-func runDay(t *testing.T, zookeeper bool) {
-	d := beginDay(t, zookeeper)
+func runDay(t *testing.T, first declaration) {
+	d := beginDay(t, first)
 	defer d.summarize()
-	for d.steps < *steps && d.faults < maxFaults {
+	for n := 1; d.steps < *steps && d.faults < maxFaults; n++ {
+		checks := "--skip console" // that check starts two JVMs
+		if d.usesPulumi() && n%fullCheckInterval != 0 {
+			checks = "--only brokers,partitions,topics"
+		}
 		d.act()
-		d.restoreHealth("--skip console") // that check starts two JVMs
+		d.restoreHealth(checks)
 	}
 	d.perform(step{line: "ops roll --yes " + gateTimeout, routine: true})
 	time.Sleep(firstRetentionCheck) // the absence of a deletion is no event
@@ -43,8 +51,14 @@ func runDay(t *testing.T, zookeeper bool) {
 	d.restoreHealth("")
 }
 
-func beginDay(t *testing.T, zookeeper bool) *day {
-	p, err := newProject(t.TempDir())
+func beginDay(t *testing.T, first declaration) *day {
+	p := project{dir: t.TempDir()}
+	err := p.link(map[string]string{"bin": *programs})
+	if first.resource == "" {
+		err = errors.Join(err, p.link(map[string]string{"infra": "../../infra", "Pulumi.yaml": "../../Pulumi.yaml"}))
+	} else {
+		err = errors.Join(err, p.useProgram())
+	}
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -56,14 +70,16 @@ func beginDay(t *testing.T, zookeeper bool) *day {
 	sweep()
 	t.Cleanup(sweep)
 	d := &day{
-		t: t, random: rand.New(rand.NewPCG(*seed, 0)), project: p,
+		t: t, random: rand.New(rand.NewPCG(*seed, 0)), project: p, deletable: map[string]bool{},
 		facts: facts{}, records: records{}, maintenance: map[int]bool{}, accepted: map[string]int{}, refused: map[string]int{},
 	}
-	d.declare(declaration{zookeeper: zookeeper, strict: *seed%2 == 0, fileValue: "1000", topics: map[string]topic{}})
-	if r := d.ops("ops up --yes"); r.code != 0 {
-		t.Fatalf("the installation failed:\n%s", r.output)
+	first.strict, first.fileValue, first.topics = *seed%2 == 0, "1000", map[string]topic{}
+	if d.declare(first); d.usesPulumi() {
+		d.must("pulumi stack init " + stack)
+		d.must(pulumiUp + " --skip-preview")
+	} else {
+		d.must("ops up --yes")
 	}
-	d.script = append(d.script, "ops up --yes")
 	d.declared.applyTo(d.facts)
 	return d
 }

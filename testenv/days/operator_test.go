@@ -2,7 +2,6 @@ package days
 
 import (
 	"encoding/json"
-	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -14,7 +13,7 @@ import (
 const maxAdvice = 5
 
 // suggested matches a command up to the end of its clause, because JSON output does not quote it.
-var suggested = regexp.MustCompile("bin/ops (.+?)(`|[,;:.] | \\(| (?:or|and|to|if|which|then|again|after|before|when|once|first) |$)")
+var suggested = regexp.MustCompile("(?m)((?:bin/ops |(?:WEIR_\\S+ )*pulumi ).+?)(`|[,;:.] | \\(| (?:or|and|to|if|which|then|again|after|before|when|once|first) |$)")
 
 type finding struct{ Found, Next string }
 
@@ -22,7 +21,7 @@ type finding struct{ Found, Next string }
 func (d *day) restoreHealth(flags string) {
 	followed := map[string]bool{}
 	for round := 0; ; round++ {
-		r := d.ops("ops verify -o json " + flags)
+		r := d.run("ops verify -o json " + flags)
 		if r.code == 0 {
 			if d.stopped != 0 {
 				d.fault(r, "verify passes while broker %d is stopped", d.stopped)
@@ -77,7 +76,7 @@ func (d *day) follow(findings []finding, followed map[string]bool) {
 
 // followHint follows the hint of a command that failed.
 func (d *day) followHint(r result, followed map[string]bool) {
-	_, hint, _ := strings.Cut(r.output, "\nhint: ")
+	_, hint, _ := strings.Cut(r.output, "hint: ")
 	if line := commandIn(hint); line != "" && !followed[line] {
 		followed[line] = true
 		d.perform(d.advised(line))
@@ -87,13 +86,16 @@ func (d *day) followHint(r result, followed map[string]bool) {
 // commandIn returns the first command in a text that the day can run, with its confirmation.
 func commandIn(text string) string {
 	for _, found := range suggested.FindAllStringSubmatch(text, -1) {
-		line := "ops " + strings.Replace(found[1], " --stack "+stack, "", 1)
+		line := strings.Replace(strings.TrimPrefix(found[1], "bin/"), " --stack "+stack, "", 1)
+		if line = strings.Replace(line, "pulumi preview", "pulumi up", 1); commandOf(line) == "pulumi up" {
+			return line + " --yes"
+		}
 		if line == "ops preview" { // its plan is then applied
 			line = "ops up"
 		}
 		if command := commandOf(line); command == "ops up" || command == "ops repair" {
 			return line + " --yes --no-verify"
-		} else if slices.ContainsFunc(actions(), func(a action) bool { return a.command == command }) {
+		} else if slices.ContainsFunc(actions(), func(a action) bool { return a.command == command && command != "" }) {
 			return line + " --yes"
 		}
 	}
@@ -117,32 +119,54 @@ func (d *day) declareAsFound() {
 			next.topics[name] = declared
 		}
 	}
-	d.update(next, "", false)
+	d.update(next, false, false)
+}
+
+// up returns the command that applies the declaration, with or without the consent to delete records.
+func (d *day) up(consent bool) string {
+	switch {
+	case d.usesPulumi() && consent:
+		return "WEIR_EXPIRE_RECORDS='*' " + pulumiUp
+	case d.usesPulumi():
+		return pulumiUp
+	case consent:
+		return "ops up --yes --no-verify --yes-delete-data"
+	}
+	return "ops up --yes --no-verify"
 }
 
 // update edits the stack file and applies it. If that fails, the operator reverts the edit.
-func (d *day) update(next declaration, flags string, routine bool) {
+func (d *day) update(next declaration, consent, routine bool) {
 	previous := d.declared
-	d.declare(next)
-	r := d.perform(step{line: "ops up --yes --no-verify" + flags, routine: routine, effect: func(f facts) {
+	s := step{line: d.up(consent), routine: routine, effect: func(f facts) {
 		next.applyTo(f)
 		for name, t := range previous.topics {
 			if _, remains := next.topics[name]; !remains && t.deleteData {
 				f.deleteTopic(name)
 			}
 		}
-	}})
-	if r.code != 0 {
-		d.declare(previous)
+	}}
+	if d.usesPulumi() {
+		d.vary(&next, &s)
+	}
+	if d.declare(next); d.perform(s).code == 0 {
+		clear(d.deletable)
+	} else if d.declare(previous); d.usesPulumi() { // without a preview, a part of the edit was applied
+		d.perform(d.advised(d.up(false)))
 	}
 }
 
 func (d *day) declare(next declaration) {
-	if err := d.project.declare(next); err != nil {
+	line, err := d.project.declare(next)
+	if err != nil {
 		d.t.Fatal(err)
 	}
-	d.script = append(d.script, fmt.Sprintf("declare_topics %s '%s'", next.fileValue, next.topicList()))
-	d.declared = next
+	for name, t := range d.declared.topics {
+		if t.deleteData {
+			d.deletable[name] = true
+		}
+	}
+	d.declared, d.script = next, append(d.script, line)
 }
 
 func TestCommandIn_FindsTheFirstChange(t *testing.T) {
@@ -150,6 +174,7 @@ func TestCommandIn_FindsTheFirstChange(t *testing.T) {
 		"declare it, or revert it with bin/ops repair --stack STACK --revert-topics":         "ops repair --revert-topics --yes --no-verify",
 		"check `bin/ops status`, then run `bin/ops topic reassign --stack STACK a --to 1,2`": "ops topic reassign a --to 1,2 --yes",
 		"bin/ops topic elect --stack STACK a, which moves the leaders":                       "ops topic elect a --yes",
+		"run WEIR_EXPIRE_RECORDS=a pulumi up --stack STACK --refresh\nerror: update failed":  "WEIR_EXPIRE_RECORDS=a pulumi up --refresh --yes",
 		"bin/ops logs --stack STACK k-1":                                                     "",
 	} {
 		if got := commandIn(strings.ReplaceAll(text, "STACK", stack)); got != want {
