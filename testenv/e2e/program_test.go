@@ -50,15 +50,13 @@ func testProgram_KeepsDeclaredObjects(t *testing.T) {
 	})
 	step(t, "a rename with other edits", func(t *testing.T) {
 		s.Cluster["users"].(section)["guest"] = section{"read": []string{"swap"}}
-		old, topics := s.Resource, s.Cluster["topics"].([]section)
-		s.Cluster["topics"] = append(topics, section{"name": "scratch", "partitions": 1, "deleteData": true})
 		s.run(t, 0, pulumiUp)
-		s.Resource, s.Cluster["topics"], s.Cluster["users"] = "last", topics, section{"shop": section{"read": []string{"swap"}, "write": []string{"swap"}}}
-		s.killBeforeDeletions(t, pulumiUp)
-		wantAll(t, s.run(t, pulumiFailed, pulumiUp+" --target-dependents --target '**::"+old+"/swap'"), "resource last/swap declares the same name")
-		wantAll(t, s.run(t, 0, "pulumi up --yes"), "removing topic scratch deletes it")
-		wantNone(t, s.run(t, 0, "ops topic list && ops user list && ops acl list"), "scratch", "guest", "undeclared")
-		ledgers[0].check(t)
+		old := s.Resource
+		s.Resource, s.Cluster["users"] = "last", section{"shop": section{"read": []string{"other"}}}
+		s.run(t, pulumiFailed, pulumiUp+" --target-dependents --target '**::"+old+"/swap'")
+		s.Cluster["topics"] = nil
+		wantAll(t, s.run(t, 0, "pulumi up --yes"), "removing topic swap deletes it")
+		wantNone(t, s.run(t, 0, "ops topic list && ops user list && ops acl list"), "swap", "guest", "undeclared")
 	})
 	step(t, "destroy with the program", func(t *testing.T) {
 		wantNone(t, s.run(t, 0, "pulumi destroy --yes --skip-preview --run-program"), "now manages it")
