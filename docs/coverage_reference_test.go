@@ -35,7 +35,7 @@ var coverage = []struct{ feature, tests string }{
 	{"Resuming an interrupted run", "TestInterruptions, Upgrade_ResumesAfterKill, CARotation_ResumesAfterKill, TestUp_ResumesAfterEveryStep_Soak, TestUp_RecoversFromRandomKills_Soak"},
 	{"Resuming a run of the previous release", "TestReleased_InterruptedProceduresResume_Soak"},
 	{"Changes while a machine is down", "TestOutages, TestUp_AppliesChangesWhileMachineIsDown_Soak"},
-	{"Random sequences of commands, compared with the acknowledged records", "TestRandom, TestDays_KRaft_Soak, TestDays_ZooKeeper_Soak, TestDays_Pulumi_Soak"},
+	{"Random sequences of commands, compared with the acknowledged records", "TestRandom, TestDays_KRaft_Soak, TestDays_ZooKeeper_Soak"},
 	{"The preview matches the update", "TestRandom, Preview_MatchesUp"},
 	{"The counts of expiring records, and harmful settings", "TestExpiry_Soak, TestHarmfulSettings_Soak"},
 	{"Drift and `ops repair`", smoke + "/alert and repair, Drift_ReportedAndRepairedWithMinimalRestarts, TestRepair_Soak"},
