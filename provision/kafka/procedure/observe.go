@@ -106,7 +106,7 @@ func Observe(f Facts) (o Observation) {
 	if drain, resume := f.draining(); resume != "" {
 		o.Unfinished, o.ResumeDrain = append(o.Unfinished, drain), resume
 	} else if f.Applied.Kafka != nil && slices.ContainsFunc(f.Joining, func(id int32) bool { return has(f.Applied.Kafka.Brokers, id) }) {
-		o.Unfinished = append(o.Unfinished, Unfinished{either(len(f.Reassignments) > 0, Reassignment, Rebalance), "rebalance onto new brokers",
+		o.Unfinished = append(o.Unfinished, Unfinished{either(len(f.Reassignments) > 0, Reassignment, Rebalance), Rebalance.Title(),
 			[]string{"move the remaining replicas", "remove the throttles"}, "unless it is still running, resume it with `ops balance`"})
 	} else if len(f.Reassignments) > 0 {
 		o.Unfinished = append(o.Unfinished, f.reassigning())

@@ -98,6 +98,7 @@ func (k Kind) words() [2]string {
 		RollingRestart:       {"rolling restart", "restart brokers or reboot machines with `ops roll`"},
 		ControllerRestart:    {"", "restart dedicated controllers with `ops roll`"},
 		Reassignment:         {"partition reassignment", "reassign partitions"},
+		Rebalance:            {"rebalance onto new brokers", ""},
 		Drain:                {"", "drain brokers in `ops up`"},
 		DiskRepair:           {"", "free a full disk with `ops disk free`"},
 		Maintenance:          {"maintenance of a broker", "enable or disable maintenance"},

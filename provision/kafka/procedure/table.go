@@ -55,7 +55,7 @@ func (r Rule) only(when Condition) Rule {
 func Procedures() []Kind {
 	return []Kind{
 		Update, Expansion, Removal, Replacement, RoleChange, VoterChange, TLSSwitch, AuthenticationSwitch, OpenAccess, Upgrade,
-		Migration, DualWrite, CARotation, Adoption, RollingRestart, Reassignment, Maintenance, Rebuild, Recovery, Restore,
+		Migration, DualWrite, CARotation, Adoption, RollingRestart, Reassignment, Rebalance, Maintenance, Rebuild, Recovery, Restore,
 	}
 }
 
@@ -211,7 +211,7 @@ func Row(unfinished Kind) []Entry {
 			dualWriteAndVersion.on(Upgrade), migrationAndRecovery.on(Recovery),
 			proceed.on(Update, Expansion, Removal, Replacement, Migration, CARotation, Drain, RollingRestart, ControllerRestart, Reassignment, DiskRepair, Maintenance),
 		}
-	case OpenAccess, CARotation, RollingRestart, Maintenance, Rebuild, Restore:
+	case OpenAccess, CARotation, RollingRestart, Rebalance, Maintenance, Rebuild, Restore:
 		return []Entry{
 			proceed.on(Update, Expansion, Removal, Replacement, RoleChange, VoterChange, TLSSwitch, AuthenticationSwitch, Upgrade, Migration, CARotation,
 				Drain, RollingRestart, ControllerRestart, Reassignment, Recovery, DiskRepair, Maintenance),
