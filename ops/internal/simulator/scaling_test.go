@@ -11,7 +11,7 @@ import (
 	"weir/provision/workstation/runlog"
 )
 
-// newRunner keeps only the state of the project's files, as a CI job does.
+// newRunner simulates a new CI runner, which has the state but no other local files.
 func (s diskScenario) newRunner() {
 	s.project = maps.Clone(s.project)
 	maps.DeleteFunc(s.project, func(path string, _ []byte) bool { return !strings.HasPrefix(path, filepath.Join(workDir, "state")) })
