@@ -178,12 +178,13 @@ actionlint: ## check the GitHub workflows
 vulncheck: ## check ops and the jobs for known vulnerabilities; needs access to Go's vulnerability database
 	go tool -modfile=.ci/tools/govulncheck/go.mod govulncheck ./ops $(JOBS)
 
+# The two parts run in turn, because containers share one CPU weight, and the unit tests can starve a cluster for minutes.
 test: ## run the unit tests, and the end-to-end test of the article's cluster in containers
 	@testenv/setup.sh --unit
 	@testenv/setup.sh || { $(MAKE) unit-tests; \
 	  echo "weir: the end-to-end test of the article's cluster did not run, because Docker is unavailable; \`make setup\` shows why" >&2; exit 1; }
 	@$(MAKE) prepare ARCHS="$(USED_ARCHS)"
-	@$(MAKE) --keep-going --jobs=2 unit-tests suite-article
+	@$(MAKE) --keep-going --jobs=1 unit-tests suite-article
 	@$(call slowest,unit-tests suite-article)
 
 unit: ## run only the unit tests, which need neither Docker nor root
@@ -236,6 +237,7 @@ suite-adopt: export WEIR_E2E_BARE_SUBNET := 172.30.74.0/24
 suite-package: export WEIR_E2E_BARE_SUBNET := 172.30.76.0/24
 suite-connect: export WEIR_E2E_BARE_SUBNET := 172.30.120.0/24
 suite-machines: export WEIR_E2E_BARE_SUBNET := 172.30.79.0/24
+suite-article suite-smoke: export WEIR_SLOW := 3
 suite-%: bin/e2e.test
 	@$(start) WEIR_E2E_STACK=$(E2E_STACK) WEIR_E2E_BARE=e2e-$*-bare $(GOTEST) --format testname --raw-command -- \
 	  go -C testenv/e2e tool test2json -t -p e2e ../../bin/e2e.test -test.v=test2json -test.timeout 60m -test.run '(?i)^Test$*$$/(${subst /,)/(,${SCENARIO}})'
