@@ -141,10 +141,13 @@ func validateTopic(a TopicArgs) problem.List {
 // Create creates the topic, or adopts and updates an existing topic with the same name.
 func (t Topic) Create(ctx context.Context, req infer.CreateRequest[TopicArgs]) (infer.CreateResponse[TopicState], error) {
 	res := infer.CreateResponse[TopicState]{ID: req.Inputs.Name, Output: req.Inputs.applied()}
-	if req.DryRun {
-		return res, t.previewCreation(ctx, req.Inputs)
-	}
 	declared := t.declared(ctx, req.Inputs)
+	if was := predecessor[TopicState](ctx); was.Applied != nil && was.factorEdited(req.Inputs) {
+		declared.Reassigns = t.mayReassign(req.Inputs)
+	}
+	if req.DryRun {
+		return res, t.previewCreation(ctx, req.Inputs, declared)
+	}
 	err := t.ensure(ctx, req.Inputs, declared, true)
 	if err != nil || !declared.Reassigns {
 		return res, err
@@ -161,7 +164,7 @@ func (t Topic) Update(ctx context.Context, req infer.UpdateRequest[TopicArgs, To
 	declared := t.declared(ctx, req.Inputs)
 	declared.Applied = new(cmp.Or(req.State.Applied, req.State.shape()).topic(req.Inputs.Name))
 	declared.RequireConfirmation = declared.RequireConfirmation || value(req.State.RequireConfirmation) // one edit cannot also lift the protection
-	edited := declared.Applied.ReplicationFactor != declared.ReplicationFactor || value(req.State.Reassigning)
+	edited := req.State.factorEdited(req.Inputs)
 	if edited {
 		declared.Reassigns = t.mayReassign(req.Inputs)
 	}
@@ -297,21 +300,21 @@ func planCluster(ctx context.Context, plan runlog.Plan, unreachable *string, ste
 // previewCreation records the plan for Create. The topic may already exist without being in the state, in which
 // case the plan updates it. If no broker is reachable, for example before the first ops up, the topic is
 // assumed to be new.
-func (t Topic) previewCreation(ctx context.Context, want TopicArgs) error {
+func (t Topic) previewCreation(ctx context.Context, want TopicArgs, declared topics.Topic) error {
 	current, err := t.describe(ctx, want)
 	if err == nil {
 		found := want
 		found.Partitions, found.ReplicationFactor, found.Config = int(current.Partitions), int(current.ReplicationFactor), current.Config
-		return t.previewChange(ctx, want, t.declared(ctx, want), found)
+		return t.previewChange(ctx, want, declared, found)
 	}
 	t.redact(ctx, want)
 	var plan runlog.Plan
 	if !errors.Is(err, kafka.ErrNoTopic) {
 		plan.Note = "if the topic already exists, it will be adopted"
-	} else if err := t.declared(ctx, want).CheckCreate(); err != nil {
+	} else if err := declared.CheckCreate(); err != nil {
 		return err
 	}
-	planCluster(ctx, plan, nil, t.declared(ctx, want).CreateStep())
+	planCluster(ctx, plan, nil, declared.CreateStep())
 	return ctx.Err()
 }
 

@@ -1,6 +1,7 @@
 package provider
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -21,6 +22,11 @@ import (
 func (t Topic) mayReassign(a TopicArgs) bool {
 	version := kafka.VersionOrDefault(valueOr(a.KafkaVersion, kafka.DefaultVersion))
 	return !value(a.KeepReplicationFactor) && !t.env.Repair.keepsTopic(a.Name) && version.Features.Has(kafka.ReplicaMoves)
+}
+
+// factorEdited reports whether the program has changed the replication factor, now or in an unfinished update.
+func (s TopicState) factorEdited(now TopicArgs) bool {
+	return cmp.Or(s.Applied, s.shape()).ReplicationFactor != now.ReplicationFactor || value(s.Reassigning)
 }
 
 // reassign gives every partition the declared replication factor. It marks the state if that fails.

@@ -40,7 +40,7 @@ func runDay(t *testing.T, first declaration) {
 	for n := 1; d.steps < *steps && d.faults < maxFaults; n++ {
 		checks := "--skip console" // that check starts two JVMs
 		if d.usesPulumi() && n%fullCheckInterval != 0 {
-			checks = "--only brokers,partitions,topics"
+			checks = "--only machines,brokers,partitions,topics"
 		}
 		d.act()
 		d.restoreHealth(checks)

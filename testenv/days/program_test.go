@@ -92,14 +92,7 @@ func (d *day) vary(next *declaration, s *step) {
 	if !slices.ContainsFunc(topicNames, func(name string) bool { return after.exposure(name) > d.facts.exposure(name) }) { // a preview names those
 		s.line += d.flag(85, "--skip-preview")
 	}
-	verbs := []variation{nil, nil, skipRefresh, skipRefresh}
-	reassigns := func(name string) bool {
-		was, now := d.facts.number("topic", name, "replicas"), after.number("topic", name, "replicas")
-		return was != now && was > 0 && now > 0
-	}
-	if !slices.ContainsFunc(topicNames, reassigns) { // a new resource refuses to adopt a topic with another replication factor
-		verbs = append(verbs, rename, rename, replace, replace)
-	}
+	verbs := []variation{nil, nil, skipRefresh, skipRefresh, rename, rename, replace, replace}
 	for _, choices := range [][]variation{verbs, {nil, nil, target, interrupt}} {
 		if v := pick(d, choices); v != nil {
 			v(d, next, s)

@@ -12,6 +12,7 @@ import (
 	"weir/infra/weir"
 	"weir/provision/component/catalog"
 	"weir/provision/inventory"
+	"weir/provision/message/hint"
 	"weir/provision/problem"
 )
 
@@ -36,7 +37,7 @@ func declareInstances(d *declare.Declaration) error {
 	}
 	identities, known := result.Value.(map[string]weir.InstanceIdentity)
 	if !known || !result.Known {
-		return errors.New("the cluster's machines are not ready")
+		return hint.Wrap(errors.New("the cluster's machines are not ready"), "fix any error above; a new or renamed cluster needs an update without --target and --exclude")
 	}
 	for i, m := range d.Cluster.Machines {
 		if is, tracked := identities[m.Name]; tracked {
