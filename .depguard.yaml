@@ -87,3 +87,8 @@ simulator:
   listMode: lax
   deny:
     weir/ops/internal/simulator: the simulator imports package testing, and must not be linked into ops
+testcluster:
+  files: ["**/ops/testcluster/*.go", "**/ops/internal/tests/keeper/*.go", "**/provision/workstation/programs/*.go"]
+  # Any other module would be added to the go.mod of every user.
+  listMode: strict
+  allow: [$gostd, weir/ops/testcluster$, weir/ops/internal/tests/keeper$, weir/provision/workstation/programs$]

@@ -11,7 +11,7 @@ ROWS   ?=
 RESUME ?=
 SYSTEMS ?=
 # The end-to-end suites, longest first, so that the last two finish at about the same time.
-SUITES := cluster procedures smoke adopt package machines secured kraft component pulumi connect jvm monitoring backup testenv hdfs testcluster browser root spark
+SUITES := cluster procedures smoke adopt package machines secured kraft component languages pulumi connect jvm monitoring backup testenv hdfs testcluster browser root spark
 SUITE  ?= $(SUITES)
 SCENARIO ?=
 ALL_ARCHS := amd64 arm64
@@ -48,7 +48,7 @@ slowest = echo "slowest tests:" && cat $(1:%=bin/times/%.json) | $(LINT) gotests
 delete = $(if $(DELETE_DATA),$(if $(filter $(STACK),$(DELETE_DATA)),--yes-delete-data,\
   $(error DELETE_DATA is "$(DELETE_DATA)"; to delete the data of stack $(STACK), set DELETE_DATA=$(STACK))))
 
-.PHONY: help build programs jobs prepare build-prefetch prefetch spark generate up env down test unit e2e suites check shellcheck race stress simulate apidiff actionlint vulncheck install package samples bench shards soak fixtures clean
+.PHONY: help build programs jobs prepare build-prefetch prefetch spark generate up env down test unit e2e suites check shellcheck race stress simulate apidiff actionlint vulncheck install sdks package samples bench shards soak fixtures clean
 
 help: ## list the targets
 	@sed -n 's/^\([a-z0-9]*\):.*## /\1\t/p' Makefile | expand -t 10
@@ -90,7 +90,7 @@ $(SPARK_JOB): jobs/spark/build.sh provision/release/locks/spark-4.3.0.yaml $(wil
 # After a merge conflict in infra/weir, resolve schema.json and run the second command first, because the provider imports infra/weir.
 generate: ## generate the provider's schema and the typed resources in infra/weir
 	go test -count 1 -run SchemaIsUpToDate ./infra/provider -update
-	cd .ci/tools/sdkgen && go run . ../../../infra/weir < ../../../infra/provider/schema.json
+	cd .ci/tools/sdkgen && go run . go ../../../infra/weir < ../../../infra/provider/schema.json
 
 up: ARCHS = $(USED_ARCHS)
 up: PREFETCH = $(if $(filter local,$(STACK)),prefetch) # other stacks may use other machines or Kafka versions
@@ -109,8 +109,8 @@ down: programs ## remove the stack and its resources (YES=1 skips the prompt; DE
 
 check: shellcheck ## run the linters: formatting, vet, staticcheck, ShellCheck and the import rules
 	@files=$$(gofmt -l .); test -z "$$files" || { echo "unformatted files; run gofmt -w on:" $$files >&2; exit 1; }
-	go vet -tags soak ./...
-	$(LINT) staticcheck -tags soak $$(go list ./... | grep -v '^weir/infra/weir') # infra/weir is generated
+	go vet -tags soak,integration ./...
+	$(LINT) staticcheck -tags soak,integration $$(go list -tags integration ./... | grep -v '^weir/infra/weir') # infra/weir is generated
 	go build -C .ci/tools/lint -o ../../../bin/imports ./imports && GOFLAGS="$(GOFLAGS) -tags=soak" bin/imports ./...
 	cd .ci/tools/lint && go test -count 1 ./... # the test cache ignores changes outside that module
 	go test -C .ci/tools/package $(QUICK) ./sbom
@@ -205,11 +205,11 @@ unknown  = $(filter-out article $(SUITES),$(SUITE))
 
 # Two suites run at a time. More parallelism increases the total time, because clusters keep polling while they compete
 # for the CPUs. Spark saturates two CPUs, so it runs alone.
-e2e: SETUP = --tests $(if $(call selected,cluster smoke adopt package machines component pulumi),--pulumi) \
-  $(if $(call selected,cluster monitoring browser),--browser) $(if $(call selected,package),--clients) \
+e2e: SETUP = --tests $(if $(call selected,cluster smoke adopt package machines component languages pulumi),--pulumi) \
+  $(if $(call selected,cluster monitoring browser),--browser) $(if $(call selected,package testcluster),--clients) \
   $(if $(unknown),$(error unknown suite "$(unknown)"; `make suites` lists the suites))
 e2e: ARCHS = $(if $(call selected,package),$(ALL_ARCHS),$(USED_ARCHS))
-e2e: setup prepare $(if $(call selected,smoke package spark),spark) ## run the end-to-end suites (SUITE=secured selects suites; SCENARIO=KRaft_Lifecycle selects scenarios)
+e2e: setup prepare $(if $(call selected,smoke package spark),spark) $(if $(call selected,languages),sdks) ## run the end-to-end suites (SUITE=secured selects suites; SCENARIO=KRaft_Lifecycle selects scenarios)
 	@$(MAKE) --keep-going --jobs=2 concurrent-suites; status=$$?; \
 	  $(MAKE) solo-suites || status=$$?; \
 	  $(call slowest,$(SUITE:%=suite-%)); \
@@ -262,7 +262,11 @@ install: build ## install ops and its support files, for use in any directory (P
 	@echo "installed $(PREFIX)/bin/ops; the manual is in $(PREFIX)/share/doc/weir"
 	@case "$(DESTDIR):$$PATH:" in /* | *":$(PREFIX)/bin:"*) ;; *) echo 'to add it to your PATH, run: export PATH="$(PREFIX)/bin:$$PATH"' ;; esac
 
-package: build spark ## build the packages for Linux and macOS, and their SBOMs, in dist/ (SYSTEMS=linux-amd64 selects systems)
+sdks: ## build the provider's TypeScript and Python SDKs in dist/
+	@testenv/setup.sh --sdks
+	@.ci/tools/package/sdks.sh dist
+
+package: build spark sdks ## build the packages for Linux and macOS, their SBOMs and the SDKs in dist/ (SYSTEMS=linux-amd64 selects systems)
 	@.ci/tools/package/package.sh dist $(SYSTEMS)
 
 bench: SETUP := --tests
@@ -303,7 +307,7 @@ bin/openjdk21:
 	$(CONDA) create --quiet --yes --prefix "$(CURDIR)/$@" --override-channels --channel conda-forge openjdk=21
 
 clean: ## remove build output, but keep stacks and their state
-	rm -rf bin/ops bin/pulumi-resource-weir bin/pulumi-language-go bin/jobs bin/bench bin/days bin/imports bin/apidiff bin/prefetch bin/e2e.test bin/times coverage.out
+	rm -rf bin/ops bin/pulumi-resource-weir bin/pulumi-language-go bin/jobs bin/bench bin/days bin/imports bin/apidiff bin/prefetch bin/sdkgen bin/e2e.test bin/times coverage.out
 
 .PHONY: setup
 setup:

@@ -232,3 +232,20 @@ func TestDocs_KeepTheCommandsThatTestsRun(t *testing.T) {
 		t.Error("no test matches testedSection; the pattern may be out of date")
 	}
 }
+
+var quotation = regexp.MustCompile("(?s)<!-- (examples/\\S+) -->\n```\\w+\n(.*?)```")
+
+// The end-to-end suites run the examples, so a quotation must match its file, apart from the indentation.
+func TestDocs_QuoteTheExamples(t *testing.T) {
+	words, found := func(text string) string { return strings.Join(strings.Fields(text), " ") }, 0
+	for page, text := range pages(t) {
+		for _, quoted := range quotation.FindAllStringSubmatch(text, -1) {
+			if found++; !strings.Contains(words(read(t, quoted[1])), words(quoted[2])) {
+				t.Errorf("%s quotes lines that are not in %s:\n%s", page, quoted[1], quoted[2])
+			}
+		}
+	}
+	if found == 0 {
+		t.Error("no page matches quotation; the pattern may be out of date")
+	}
+}

@@ -45,7 +45,7 @@ func decodeYAML(t *testing.T, text string) (value any) {
 }
 
 // otherFormats lists a top-level key of each kind of YAML in the manual that is not part of a stack file.
-var otherFormats = []string{"runtime", "route", "on", "variables", "reports"}
+var otherFormats = []string{"runs-on", "runtime", "route", "on", "variables", "reports"}
 
 // Most examples are fragments. Each is checked against the first section that has all of its keys.
 func TestSchema_AcceptsTheManualsExamples(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"net"
 	"regexp"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/moby/moby/api/types/container"
@@ -75,7 +76,9 @@ func (e *engine) boot(ctx context.Context, s Spec, netCfg netConfig, c container
 			return err
 		}
 	}
-	if err := e.waitForLogin(ctx, netCfg, c.ID, k); err != nil {
+	if err := e.waitForLogin(ctx, netCfg, c.ID, k); errors.Is(err, errOtherLoopback) {
+		return err
+	} else if err != nil {
 		return &BootError{Machine: s.Name, Err: err, Console: e.console(ctx, c.ID)}
 	}
 	return nil
@@ -85,10 +88,17 @@ func (e *engine) boot(ctx context.Context, s Spec, netCfg netConfig, c container
 func (e *engine) waitForLogin(ctx context.Context, netCfg netConfig, id string, k keys) error {
 	ctx, cancel := timeout.LimitTo(ctx, bootTimeout, "SSH login did not succeed within")
 	defer cancel()
-	for {
+	for began, listening := time.Now(), false; ; {
 		err := tryLogin(ctx, netCfg, k)
 		if err == nil {
 			return nil
+		}
+		if netCfg.ssh.Addr().IsLoopback() && errors.Is(err, syscall.ECONNREFUSED) && time.Since(began) > timeout.Scaled(ctx, publishTimeout) {
+			if listening {
+				return errOtherLoopback
+			}
+			_, inactive := e.exec(ctx, id, "systemctl", "is-active", "ssh.service")
+			listening = inactive == nil
 		}
 		state, inspectErr := e.api.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
 		if inspectErr == nil && !state.Container.State.Running {
@@ -105,7 +115,7 @@ func (e *engine) waitForLogin(ctx context.Context, netCfg netConfig, id string, 
 func tryLogin(ctx context.Context, netCfg netConfig, k keys) error {
 	ctx, cancel := timeout.Limit(ctx, loginTimeout)
 	defer cancel()
-	address := net.JoinHostPort(netCfg.address.String(), "22")
+	address := netCfg.ssh.String()
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 	if err != nil {
 		return err

@@ -12,8 +12,8 @@
 //   - A machine created with Spec.Disposable can be found and removed after the process that created it is
 //     killed; see [SweepOrphans].
 //
-// Limitations: the machines are reachable only from the Docker host, so the engine must run locally and on
-// Linux. Inside a machine, /proc/sys is read-only and the clock is shared with the host.
+// Limitations: the machines are reachable only from the Docker host, so the engine must run locally; see
+// [DescribeEngine]. Inside a machine, /proc/sys is read-only and the clock is shared with the host.
 //
 // A stack's network is named "weir-STACK" and a machine's container "weir-STACK-NAME". Both carry the label
 // "weir.stack".

@@ -5,24 +5,19 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"sync"
 	"time"
 
+	"github.com/moby/moby/api/types/system"
 	"github.com/moby/moby/client"
 	"github.com/testcontainers/testcontainers-go"
 	tclog "github.com/testcontainers/testcontainers-go/log"
 
-	"weir/provision/message/hint"
 	"weir/provision/remote/timeout"
 )
 
 // ErrNoEngine is returned if the Docker engine is unreachable.
 var ErrNoEngine = errors.New("cannot connect to the Docker daemon (start or install Docker, and check that `docker info` works for this user; in a source checkout, `make setup` installs it)")
-
-// ErrRootless is returned if the Docker engine runs in rootless mode.
-var ErrRootless = hint.Wrap(errors.New("rootless Docker is not supported, because this host cannot reach the containers' addresses"),
-	"switch to the system daemon (in a source checkout, `make setup` installs it): unset DOCKER_HOST; docker context use default")
 
 // engineTimeout bounds a request to the engine. The engine is local and normally responds in milliseconds; the
 // rest is headroom for a loaded host.
@@ -30,12 +25,9 @@ const engineTimeout = 10 * time.Second
 
 // engine is a connection to the Docker engine.
 type engine struct {
-	tc       *testcontainers.DockerProvider
-	api      client.APIClient
-	cgroupV2 bool
-	// rootless is true if the engine runs in rootless mode, which puts containers in a network namespace that
-	// the host cannot route to.
-	rootless bool
+	tc   *testcontainers.DockerProvider
+	api  client.APIClient
+	info system.Info
 }
 
 // socketVariable names the socket that testcontainers mounts into containers. It does not select the engine.
@@ -70,10 +62,7 @@ func open(ctx context.Context) (*engine, error) {
 		_ = tc.Close()
 		return nil, fmt.Errorf("%w: %w", ErrNoEngine, err)
 	}
-	return &engine{
-		tc: tc, api: tc.Client(), cgroupV2: info.Info.CgroupVersion == "2",
-		rootless: slices.Contains(info.Info.SecurityOptions, "name=rootless"),
-	}, nil
+	return &engine{tc: tc, api: tc.Client(), info: info.Info}, nil
 }
 
 func (e *engine) close() { _ = e.tc.Close() }

@@ -25,6 +25,7 @@ const (
 	clientKeyFile  = "id_ed25519"
 	hostKeyFile    = "ssh_host_ed25519_key"
 	addressFile    = "address"
+	publishedFile  = "published"
 	machinesDir    = "machines"
 	knownHostsFile = "known_hosts"
 	sshConfigFile  = "ssh_config"
@@ -64,6 +65,9 @@ func prepareKeys(s Spec, netCfg netConfig) (keys, error) {
 		return keys{}, fmt.Errorf("prepare the SSH host key for machine %s: %w", s.Name, err)
 	}
 	err = writeFile(filepath.Join(dir, addressFile), []byte(netCfg.address.String()+"\n"), 0o644)
+	if err == nil {
+		err = writeFile(filepath.Join(dir, publishedFile), fmt.Append(nil, s.PublishedPort), 0o644)
+	}
 	if err == nil {
 		err = writeClientConfig(s.KeysDir)
 	}
@@ -133,6 +137,9 @@ func writeClientConfig(dir string) error {
 		}
 		ip := strings.TrimSpace(string(address))
 		fmt.Fprintf(&known, "%s,%s %s\n", m.Name(), ip, withoutComment(key))
+		if port, err := os.ReadFile(filepath.Join(at, publishedFile)); err == nil && string(port) != "0" {
+			ip = fmt.Sprintf("%s\n    Port %s", loopback, port)
+		}
 		fmt.Fprintf(&config, "Host %s\n    HostName %s\n    HostKeyAlias %[1]s\n", m.Name(), ip)
 	}
 	fmt.Fprintf(&config, "Host *\n    User root\n    IdentityFile %q\n    IdentitiesOnly yes\n    UserKnownHostsFile %q\n    StrictHostKeyChecking yes\n",

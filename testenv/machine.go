@@ -1,6 +1,7 @@
 package testenv
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/netip"
@@ -10,6 +11,7 @@ import (
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/api/types/network"
+	"github.com/moby/moby/api/types/system"
 	"github.com/moby/moby/client"
 	"github.com/testcontainers/testcontainers-go"
 )
@@ -50,8 +52,8 @@ func Ensure(ctx context.Context, s Spec, progress func(string)) (Machine, error)
 		return Machine{}, fmt.Errorf("machine %s: %w", s.Name, err)
 	}
 	defer e.close()
-	if e.rootless {
-		return Machine{}, fmt.Errorf("machine %s: %w", s.Name, ErrRootless)
+	if networks, err := e.describe(ctx); err != nil || !networks.Routable && s.PublishedPort == 0 {
+		return Machine{}, fmt.Errorf("machine %s: %w", s.Name, cmp.Or(err, errNoRoute))
 	}
 	image, err := e.ensureImage(ctx, d, progress)
 	if err != nil {
@@ -184,8 +186,9 @@ func (e *engine) create(ctx context.Context, s Spec, netCfg netConfig, image str
 		Name:               containerName(s.Stack, s.Name),
 		Labels:             withLabel(s.labels(), labelMachine, s.Name),
 		Networks:           []string{networkName(s.Stack)},
-		ConfigModifier:     s.configure,
-		HostConfigModifier: func(h *container.HostConfig) { s.configureHost(h, e.cgroupV2) },
+		ExposedPorts:       s.exposedPorts(),
+		ConfigModifier:     func(c *container.Config) { s.configure(c, e.info) },
+		HostConfigModifier: func(h *container.HostConfig) { s.configureHost(h, e.info) },
 		EndpointSettingsModifier: func(endpoints map[string]*network.EndpointSettings) {
 			endpoints[networkName(s.Stack)] = netCfg.endpoint()
 		},
@@ -238,8 +241,11 @@ const stopTimeout = time.Minute
 const initCommand = "mount --make-rshared /; exec /lib/systemd/systemd"
 
 // configure sets the container options that systemd needs to run as PID 1.
-func (s Spec) configure(c *container.Config) {
+func (s Spec) configure(c *container.Config, info system.Info) {
 	c.Cmd = []string{"/bin/sh", "-c", initCommand}
+	if isRootless(info) {
+		c.Cmd[2] = "mount -o remount,rw /sys/fs/cgroup; " + initCommand
+	}
 	c.Hostname = s.Name
 	c.Tty = true // systemd writes console output to the TTY
 	c.StopSignal = "SIGRTMIN+3"
@@ -249,8 +255,9 @@ func (s Spec) configure(c *container.Config) {
 
 // configureHost sets a container's capabilities and resource limits. It avoids privileged mode, which also
 // exposes the host's devices and fails if root on the host lacks any capability.
-func (s Spec) configureHost(h *container.HostConfig, cgroupV2 bool) {
+func (s Spec) configureHost(h *container.HostConfig, info system.Info) {
 	h.NetworkMode = container.NetworkMode(networkName(s.Stack))
+	h.PortBindings = s.portBindings()
 	h.CapAdd = []string{"SYS_ADMIN", "NET_ADMIN"} // for mounts and units, and for network partitions
 	h.SecurityOpt = []string{"seccomp=unconfined", "apparmor=unconfined"}
 	h.Tmpfs = map[string]string{
@@ -263,7 +270,9 @@ func (s Spec) configureHost(h *container.HostConfig, cgroupV2 bool) {
 	// stay writable.
 	h.CgroupnsMode = container.CgroupnsModeHost
 	h.Binds = []string{"/sys/fs/cgroup:/sys/fs/cgroup:ro"}
-	if cgroupV2 {
+	if isRootless(info) { // the user owns only the container's subtree
+		h.CgroupnsMode, h.Binds = container.CgroupnsModePrivate, nil
+	} else if info.CgroupVersion == "2" {
 		h.Binds = []string{"/sys/fs/cgroup:/sys/fs/cgroup:rw"}
 	}
 	if s.Shared != "" {

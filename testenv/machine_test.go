@@ -366,7 +366,7 @@ func TestMachine_SystemdCredentialsWorkAfterPowerLoss(t *testing.T) {
 	}
 }
 
-func TestEnsure_RejectsRootlessEngine(t *testing.T) {
+func TestEnsure_RejectsRootlessEngineWithoutCgroups(t *testing.T) {
 	socket := filepath.Join(t.TempDir(), "docker.sock")
 	listener, err := net.Listen("unix", socket)
 	if err != nil {
@@ -376,7 +376,7 @@ func TestEnsure_RejectsRootlessEngine(t *testing.T) {
 		w.Header().Set("Api-Version", "1.44")
 		w.Header().Set("Content-Type", "application/json")
 		if strings.HasSuffix(r.URL.Path, "/info") {
-			fmt.Fprint(w, `{"CgroupVersion": "2", "SecurityOptions": ["name=seccomp,profile=builtin", "name=rootless", "name=cgroupns"]}`)
+			fmt.Fprint(w, `{"CgroupVersion": "2", "CgroupDriver": "none", "SecurityOptions": ["name=seccomp,profile=builtin", "name=rootless", "name=cgroupns"]}`)
 		}
 	})}
 	go engine.Serve(listener) // returns when the server is closed

@@ -13,6 +13,7 @@
 #   setup.sh --debian   also installs mmdebstrap, for the soak test in a new Debian container
 #   setup.sh --unit     installs only the tools of the unit tests, such as PostgreSQL, promtool, age and ssh
 #   setup.sh --spark    installs only a JDK, to build the Spark job
+#   setup.sh --sdks     installs only npm and pip, to build and test the TypeScript and Python SDKs
 #   setup.sh --race     installs only a C compiler, for the race detector
 #   setup.sh --lint     installs only ShellCheck, for `make check`
 #   setup.sh --own      installs only Maven, which creates lock files for your own stacks; also runs on macOS
@@ -146,6 +147,10 @@ survey() {
         add "bin/python: confluent-kafka $confluent_kafka, to test a librdkafka client"
     fi
     if [ -n "$s3" ] && ! python3 -c 'import ensurepip' 2>/dev/null; then need python3-venv "to install an S3 mock server"; fi
+    if [ -n "$sdks" ]; then
+        has npm || need npm "to compile the TypeScript SDK"
+        python3 -m pip --version >/dev/null 2>&1 || need python3-pip "to test the Python SDK"
+    fi
     [ -z "$vm" ] || survey_vm
     if [ -n "$pulumi" ] && ! has pulumi && [ "$(cat "$root/bin/pulumi.version" 2>/dev/null)" != "$(pulumi_version)" ]; then
         pulumi_missing=yes
@@ -405,7 +410,7 @@ install_all() {
     if [ -n "${compiling-}" ]; then end_compiling; fi
 }
 
-check= tests= pulumi= browser= clients= s3= vm= own= spark= race= lint= unit= maven= debian= arguments=$*
+check= tests= pulumi= browser= clients= s3= vm= own= spark= sdks= race= lint= unit= maven= debian= arguments=$*
 for flag; do
     case $flag in
     --check) check=yes ;;
@@ -420,9 +425,10 @@ for flag; do
     --own) own=yes maven=yes ;;
     --unit) own=yes unit=yes ;;
     --spark) own=yes spark=yes ;;
+    --sdks) own=yes sdks=yes ;;
     --race) own=yes race=yes ;;
     --lint) own=yes lint=yes ;;
-    *) fail "usage: setup.sh [--check] [--tests] [--pulumi] [--browser] [--clients] [--s3] [--vm] [--debian] [--all|--own|--unit|--spark|--race|--lint]" ;;
+    *) fail "usage: setup.sh [--check] [--tests] [--pulumi] [--browser] [--clients] [--s3] [--vm] [--debian] [--all|--own|--unit|--spark|--sdks|--race|--lint]" ;;
     esac
 done
 check_computer

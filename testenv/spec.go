@@ -3,6 +3,7 @@ package testenv
 import (
 	"errors"
 	"fmt"
+	"math"
 	"net/netip"
 	"path/filepath"
 	"regexp"
@@ -31,6 +32,9 @@ type Spec struct {
 	MemoryMB int
 	// Shared is an optional host directory to mount in the machine at [SharedDir].
 	Shared string
+	// PublishedPort, if set, publishes sshd at this port of 127.0.0.1, and [ClientPort] at the next one. It is required
+	// unless the engine is routable (see [DescribeEngine]), and cannot be changed.
+	PublishedPort int
 	// Disposable ties the machine to the current process. SweepOrphans removes the machine after the process
 	// exits.
 	Disposable bool
@@ -59,6 +63,8 @@ type netConfig struct {
 	subnet  netip.Prefix
 	gateway netip.Addr
 	address netip.Addr
+	// ssh is the address at which this host reaches sshd.
+	ssh netip.AddrPort
 }
 
 // parse validates s and returns its network configuration. The error lists every problem found.
@@ -76,6 +82,12 @@ func (s Spec) parse() (netConfig, error) {
 		errs = append(errs, fmt.Errorf("invalid memory limit %d MB: must be 0 (unlimited) or at least %d", s.MemoryMB, minMemoryMB))
 	}
 	netCfg, err := parseNetConfig(s.Subnet, s.Address)
+	netCfg.ssh = netip.AddrPortFrom(netCfg.address, sshPort)
+	if s.PublishedPort < 0 || s.PublishedPort >= math.MaxUint16 {
+		errs = append(errs, fmt.Errorf("invalid published port %d: must be between 1 and %d", s.PublishedPort, math.MaxUint16-1))
+	} else if s.PublishedPort > 0 {
+		netCfg.ssh = netip.AddrPortFrom(loopback, uint16(s.PublishedPort))
+	}
 	if err := errors.Join(append(errs, err)...); err != nil {
 		return netConfig{}, fmt.Errorf("machine %q in stack %q: %w", s.Name, s.Stack, err)
 	}

@@ -175,9 +175,12 @@ func (e *Env) claims(ctx context.Context, q claimQuery) (all []claim) {
 	return all
 }
 
-// clusterID queries the brokers of a topic or a user. The id is empty before Kafka 0.10.1.
+// clusterID queries the brokers of a topic or a user, unless its state records the id. The id is empty before Kafka 0.10.1.
 func (e *Env) clusterID(ctx context.Context, properties property.Map) (string, error) {
-	admin, err := decodeLeniently[TopicArgs](properties).admin(e)
+	if recorded := textAt(properties, clusterIDKey); recorded != "" {
+		return recorded, nil
+	}
+	admin, err := decodeLeniently[TopicArgs](properties).admin(ctx, e)
 	if err != nil {
 		return "", err
 	}

@@ -39,8 +39,9 @@ func addCluster(t *testing.T, pkg *pschema.PackageSpec) {
 	pkg.Resources[shared.ClusterType] = pschema.ResourceSpec{
 		IsComponent: true, InputProperties: inputs.Properties, RequiredInputs: inputs.Required,
 		ObjectTypeSpec: pschema.ObjectTypeSpec{
-			Description: "Cluster is a whole cluster, with the same settings as `weir:cluster` in a stack file. Addresses, keys and IDs can be outputs of other resources.",
-			Required:    []string{clusterresource.BootstrapOutput, clusterresource.InventoryOutput, clusterresource.UsersOutput},
+			Description: "Cluster installs Kafka on Linux machines over SSH, and manages its topics and users. Addresses, keys and IDs can be outputs of other resources. " +
+				"The option ignoreChanges has no effect on it; set that on the resources that supply its inputs. Some descriptions mention `ops`, weir's command-line tool.",
+			Required: []string{clusterresource.BootstrapOutput, clusterresource.InventoryOutput, clusterresource.UsersOutput},
 			Properties: map[string]pschema.PropertySpec{
 				clusterresource.BootstrapOutput: {TypeSpec: stringType, Description: "The value of bootstrap.servers for clients. In a secured cluster, it names the listener for passwords."},
 				clusterresource.CAOutput:        {TypeSpec: stringType, Description: "The PEM-encoded CA certificate that clients use to verify the brokers. It is absent without TLS."},

@@ -43,6 +43,8 @@ type MachineArgs struct {
 	KeysDir string `pulumi:"keysDir"`
 	// The memory limit in MiB. If unset, memory is unlimited.
 	Memory *int `pulumi:"memory,optional"`
+	// The port on 127.0.0.1 that leads to the machine's sshd, for engines without a route to the containers. The next port leads to its port 9192.
+	PublishedPort *int `pulumi:"publishedPort,optional"`
 	// Computed: the desired power state, which is always running. A refresh replaces it with the observed
 	// state.
 	Power *string `pulumi:"power,optional"`
@@ -56,6 +58,8 @@ type MachineState struct {
 	// The path of the known_hosts file that contains the machine's host key.
 	KnownHosts *string `pulumi:"knownHosts,optional"`
 	// The IP address of the container. Like the address of a cloud VM, it is unknown until the container exists.
+	IPAddress *string `pulumi:"ipAddress,optional"`
+	// The same value as ipAddress, with an optional type.
 	IP *string `pulumi:"ip,optional"`
 	// The ID of the container. A new container has a new ID and an empty disk.
 	InstanceID *string `pulumi:"instanceId,optional"`
@@ -71,7 +75,7 @@ func (m MachineArgs) state() MachineState {
 
 // identify sets the outputs that come from the container.
 func (s *MachineState) identify(m testenv.Machine) {
-	s.IP, s.InstanceID, s.HostKey = &m.Address, &m.ContainerID, &m.HostKey
+	s.IPAddress, s.IP, s.InstanceID, s.HostKey = &m.Address, &m.Address, &m.ContainerID, &m.HostKey
 }
 
 // WireDependencies keeps the container's identity known while a preview plans to start it. Otherwise the start would
@@ -117,7 +121,7 @@ func containerAt(ctx context.Context, address string) string {
 func (m MachineArgs) spec() testenv.Spec {
 	return testenv.Spec{
 		Stack: m.Stack, Name: m.Machine, Subnet: m.Subnet, Address: m.Address,
-		KeysDir: m.KeysDir, Project: m.project(), MemoryMB: value(m.Memory), Shared: release.Shared(),
+		KeysDir: m.KeysDir, Project: m.project(), MemoryMB: value(m.Memory), Shared: release.Shared(), PublishedPort: value(m.PublishedPort),
 	}
 }
 
@@ -172,7 +176,7 @@ func (m Machine) Create(ctx context.Context, req infer.CreateRequest[MachineArgs
 // Update starts a stopped machine, preserving its data.
 func (m Machine) Update(ctx context.Context, req infer.UpdateRequest[MachineArgs, MachineState]) (infer.UpdateResponse[MachineState], error) {
 	res := infer.UpdateResponse[MachineState]{Output: req.Inputs.state()}
-	res.Output.IP, res.Output.InstanceID, res.Output.HostKey = req.State.IP, req.State.InstanceID, req.State.HostKey
+	res.Output.IPAddress, res.Output.IP, res.Output.InstanceID, res.Output.HostKey = req.State.IP, req.State.IP, req.State.InstanceID, req.State.HostKey
 	if req.DryRun {
 		m.env.containers.setPlan(req.Inputs.Address, lifecycle.PlanStart)
 	}
@@ -258,7 +262,7 @@ func (m Machine) Read(ctx context.Context, req infer.ReadRequest[MachineArgs, Ma
 	a.Power = &power
 	m.plan(ctx, a, true, m.removal(a))
 	state := req.State
-	state.MachineArgs, state.IP, state.InstanceID = a, &a.Address, &status.ContainerID
+	state.MachineArgs, state.IPAddress, state.IP, state.InstanceID = a, &a.Address, &a.Address, &status.ContainerID
 	return infer.ReadResponse[MachineArgs, MachineState]{ID: req.ID, Inputs: a, State: state}, nil
 }
 
@@ -345,9 +349,10 @@ func checkContainerImmutable(now MachineArgs, before property.Map) []p.CheckFail
 		{"machine", property.New(now.Machine), separateHint},
 		{"stack", property.New(now.Stack), recreateHint}, {"subnet", property.New(now.Subnet), recreateHint}, {"address", property.New(now.Address), replaceHint},
 		{"memory", property.New(float64(value(now.Memory))), recreateHint}, // containers.memory applies to all containers
+		{"publishedPort", property.New(float64(value(now.PublishedPort))), recreateHint},
 	} {
 		was, known := before.GetOk(f.property)
-		if !known && f.property == "memory" {
+		if !known && f.now.IsNumber() {
 			was = property.New(0.0)
 		}
 		if before.Len() > 0 && !was.IsComputed() && !was.Equals(f.now) {

@@ -44,6 +44,7 @@ type Env struct {
 
 	update           updateState
 	moves            moveQueue
+	client           configuredClient
 	admins           adminpool.Cache
 	containers       containers
 	newPartitions    partitionLimit
@@ -118,7 +119,7 @@ func (e *Env) machines() (all []remote.Runner) {
 
 // Close closes the connections to brokers and machines, and the run logs.
 func (e *Env) Close() error {
-	return errors.Join(e.admins.Close(), e.Fleet.Pool.Close(), e.Runs.Close())
+	return errors.Join(e.client.close(), e.admins.Close(), e.Fleet.Pool.Close(), e.Runs.Close())
 }
 
 // Runs records the provider's activity.

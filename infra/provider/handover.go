@@ -87,7 +87,7 @@ func deletesData(properties property.Map) bool {
 // unchecked names the resources outside the update that may manage it.
 func (e *Env) successors(ctx context.Context, req p.DeleteRequest) (found []claim, unchecked []string, err error) {
 	i := identityOf(req.Urn, req.Properties)
-	q := claimQuery{i, locations(i, req.Properties), clusterResourceOf(req.Urn), i.Kind == "User" || i.Kind == "Topic" && deletesData(req.Properties)}
+	q := claimQuery{i, locations(i, req.Properties), clusterResourceOf(req.Urn), i.Kind == "User" || i.Kind == "Topic" && deletesData(req.Properties) || textAt(req.Properties, clusterIDKey) != ""}
 	others, err := e.siblings.Query(ctx, q)
 	all := slices.Concat(append(others, e.claims(ctx, q))...)
 	checked := slices.DeleteFunc(slices.Clone(all), func(c claim) bool { return c.Constructed })

@@ -103,6 +103,9 @@ func TestHandover_CoversEveryResourceType(t *testing.T) {
 			continue
 		}
 		kind, inputs := strings.TrimPrefix(token, "weir:index:"), typeSpec{Properties: r.InputProperties, Required: r.RequiredInputs}
+		if kind == "Topic" { // Examples_PlatformAndApplication covers a topic without brokers
+			inputs.Required = append(inputs.Required, "brokers")
+		}
 		same := inputs.example(spec.Types, "127.0.0.1").AsMap().Set(deleteDataKey, property.New(true))
 		for name, c := range map[string]struct {
 			check                  p.CheckRequest

@@ -17,7 +17,7 @@ import (
 )
 
 // Preflight is the phase of an update that checks the machines before any of them is changed. It runs when they or their
-// requirements change. Only a Cluster should declare it.
+// requirements change.
 type Preflight struct{ env *Env }
 
 // PreflightArgs holds the machines to check.

@@ -66,6 +66,9 @@ func New(env *Env) (p.Provider, error) {
 	provider = withEqualInputsSkipped(provider) // infer's Diff is slow
 	provider = ignorePassiveInputs(provider)    // editing a topic must not update the brokers
 	provider = withPhases(provider, env)        // whether a phase runs depends on the other resources
+	provider = withConfig(provider, env)        // infer would replace every topic when the configuration changes
+	provider = withClientTopics(provider, env)  // unchanged inputs can refer to another cluster
+	provider = withImport(provider)             // infer would import zero values
 	if env.Render != nil {
 		provider = withRemovalWarnings(provider, env)  // the CLI shows no plan
 		provider = withDeferredChanges(provider, env)  // the CLI may not refresh
@@ -82,9 +85,11 @@ func inferred(env *Env) (p.Provider, error) {
 		WithDescription("Manage Kafka clusters on your own Linux machines over SSH.").
 		WithLicense("Apache-2.0").
 		WithGoImportPath("weir/infra/weir").
-		WithLanguageMap(map[string]any{"go": map[string]any{
-			"importBasePath": "weir/infra/weir", "respectSchemaVersion": true,
-		}}).
+		WithLanguageMap(map[string]any{
+			"go":     map[string]any{"importBasePath": "weir/infra/weir", "respectSchemaVersion": true},
+			"nodejs": map[string]any{"packageName": "pulumi-weir", "respectSchemaVersion": true},
+			"python": map[string]any{"packageName": "pulumi_weir", "respectSchemaVersion": true, "pyproject": map[string]any{"enabled": true}},
+		}).
 		WithModuleMap(map[tokens.ModuleName]tokens.ModuleName{"provider": "index", "lifecycle": "index"}).
 		WithResources(resources(env)...).
 		Build()

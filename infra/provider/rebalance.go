@@ -24,7 +24,7 @@ import (
 )
 
 // Rebalance is the phase of an update that moves replicas to new brokers, as their Kafka resource allows, and cleans up after
-// interrupted reassignments. A Cluster declares it. It follows that resource, so that the state lists a broker before it gets replicas.
+// interrupted reassignments. It follows that resource, so that the state lists a broker before it gets replicas.
 type Rebalance struct{ env *Env }
 
 // RebalanceArgs selects the brokers.

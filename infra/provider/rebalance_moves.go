@@ -22,6 +22,7 @@ type scaleOut struct {
 	racks map[int32]string
 	// internalFactor is the new replication factor of the internal topics, or 0. Raising it needs no consent, because the health checks require it.
 	internalFactor int
+	spec           kafka.Spec
 	policy         string
 	allowed        bool
 	// result is the state once the moves have completed.
@@ -29,7 +30,7 @@ type scaleOut struct {
 }
 
 func (r Rebalance) scaleOut(k *KafkaArgs, state RebalanceState, run reassign.Run) scaleOut {
-	s := scaleOut{env: r.env, run: run, racks: map[int32]string{}, policy: k.balance(), allowed: r.allowed(k)}
+	s := scaleOut{env: r.env, run: run, spec: k.Spec(), racks: map[int32]string{}, policy: k.balance(), allowed: r.allowed(k)}
 	s.result = RebalanceState{RebalanceArgs: state.RebalanceArgs, Known: k.brokerIDs()}
 	if s.policy == config.NeverBalance {
 		return s
@@ -85,6 +86,9 @@ func (s scaleOut) apply(ctx context.Context) error {
 		})
 		if err != nil {
 			return fmt.Errorf("cannot add replicas to the internal topics: %w", err)
+		}
+		if err := s.run.RaiseInternalMinISR(ctx, s.spec); err != nil {
+			return fmt.Errorf("cannot raise the minimum ISR of the internal topics: %w", err)
 		}
 	}
 	switch {

@@ -176,6 +176,8 @@ func TestSchemaIsUpToDate(t *testing.T) {
 		pkg.Resources[token] = spec
 	}
 	addCluster(t, &pkg)
+	addConfig(&pkg, all["Config"])
+	adaptToPrograms(t, &pkg)
 	var got bytes.Buffer
 	encoder := json.NewEncoder(&got)
 	encoder.SetIndent("", "  ")

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/pulumi/pulumi-go-provider/infer"
+	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
 	"weir/infra/internal/carry"
 	"weir/infra/provider/internal/lifecycle"
@@ -35,9 +36,9 @@ type Topic struct{ env *Env }
 
 // TopicArgs holds the declared settings of a topic.
 type TopicArgs struct {
-	// The cluster's brokers. At least one is required.
-	Brokers []BrokerRef `pulumi:"brokers"`
-	// The Kafka version. Defaults to 3.9.2.
+	// The cluster's brokers, with root access to their machines. If omitted, the provider's client credentials are used.
+	Brokers []BrokerRef `pulumi:"brokers,optional"`
+	// The Kafka version of the listed brokers. Defaults to 3.9.2.
 	KafkaVersion *string `pulumi:"kafkaVersion,optional"`
 	// The ZooKeeper ensemble's client addresses, as host:port. Kafka versions before 0.10.1 create topics
 	// through ZooKeeper.
@@ -49,7 +50,7 @@ type TopicArgs struct {
 	Name string `pulumi:"name" provider:"replaceOnChanges"`
 	// The number of partitions. It can be increased but not decreased.
 	Partitions int `pulumi:"partitions"`
-	// The replication factor. Editing it starts a throttled reassignment. `pulumi up` rejects any other difference from the topic's.
+	// The replication factor. If brokers are listed, editing it starts a throttled reassignment. `pulumi up` rejects any other difference from the topic's.
 	ReplicationFactor int `pulumi:"replicationFactor"`
 	// Whether an existing topic with another replication factor causes a warning instead of a reassignment or an error.
 	KeepReplicationFactor *bool `pulumi:"keepReplicationFactor,optional"`
@@ -72,6 +73,8 @@ type TopicState struct {
 	Applied *TopicShape `pulumi:"applied,optional"`
 	// Whether the reassignment for the last change of the replication factor is unfinished.
 	Reassigning *bool `pulumi:"reassigning,optional"`
+	// The ID of the topic's cluster, if the provider's credentials manage it. The topic is never changed or deleted in another cluster.
+	ClusterID *string `pulumi:"clusterId,optional"`
 }
 
 // TopicShape holds the properties of a topic that can be changed outside of weir.
@@ -114,28 +117,44 @@ func (t TopicArgs) topic() (declared kafka.Topic) {
 	return declared
 }
 
-func (t TopicArgs) admin(e *Env) (*cluster.Admin, error) {
+func (t TopicArgs) admin(ctx context.Context, e *Env) (*cluster.Admin, error) {
+	if len(t.Brokers) == 0 {
+		client, err := e.client.get(ctx)
+		if err != nil {
+			return nil, err
+		}
+		return client.Admin, nil
+	}
 	version, _ := kafka.LookUp(valueOr(t.KafkaVersion, kafka.DefaultVersion)) // Check has already rejected unknown versions
 	return e.clients().Admin(version, brokersAt(t.Brokers...), t.ZooKeeper, value(t.Chroot))
 }
 
 // Check validates the topic.
-func (Topic) Check(ctx context.Context, req infer.CheckRequest) (infer.CheckResponse[TopicArgs], error) {
+func (t Topic) Check(ctx context.Context, req infer.CheckRequest) (infer.CheckResponse[TopicArgs], error) {
 	a, failures, err := infer.DefaultCheck[TopicArgs](ctx, lifecycle.StringifyConfig(req.NewInputs))
 	if err == nil && len(failures) == 0 && !req.NewInputs.Get("name").HasComputed() && !req.NewInputs.Get("config").HasComputed() {
-		failures = lifecycle.CheckFailures(validateTopic(a))
+		var problems problem.List
+		problems, err = t.validate(ctx, a, req.NewInputs)
+		failures = lifecycle.CheckFailures(problems)
 	}
 	a.Unreachable = nil
 	return infer.CheckResponse[TopicArgs]{Inputs: a, Failures: failures}, err
 }
 
-func validateTopic(a TopicArgs) problem.List {
+func (t Topic) validate(ctx context.Context, a TopicArgs, inputs property.Map) (problem.List, error) {
+	if listsNoBrokers(inputs) {
+		client, err := t.env.client.get(ctx)
+		if err != nil || property.New(inputs).HasComputed() {
+			return nil, err
+		}
+		return kafka.ValidateTopic(a.topic(), max(1, a.ReplicationFactor), client.Version().Name), nil // the creation counts the brokers
+	}
 	version := valueOr(a.KafkaVersion, kafka.DefaultVersion)
 	problems := kafka.ValidateTopic(a.topic(), len(a.Brokers), version)
 	if _, ok := kafka.LookUp(version); !ok {
 		problems.Add("kafkaVersion", "unsupported Kafka version %q; must be one of %s", value(a.KafkaVersion), kafka.SupportedText())
 	}
-	return problems
+	return problems, nil
 }
 
 // Create creates the topic, or adopts and updates an existing topic with the same name.
@@ -203,7 +222,7 @@ func (t Topic) ensure(ctx context.Context, a TopicArgs, declared topics.Topic, g
 	if kept, err := t.keptByRepair(ctx, a); kept || err != nil {
 		return err
 	}
-	admin, err := a.admin(t.env)
+	admin, err := a.admin(ctx, t.env)
 	if err != nil {
 		return err
 	}
@@ -225,7 +244,7 @@ func (t Topic) Read(ctx context.Context, req infer.ReadRequest[TopicArgs, TopicS
 	if state.Applied == nil {
 		state.Applied = a.shape()
 	}
-	admin, err := a.admin(t.env)
+	admin, err := a.admin(ctx, t.env)
 	if err != nil {
 		return infer.ReadResponse[TopicArgs, TopicState]{}, err
 	}
@@ -249,6 +268,9 @@ func (t Topic) Read(ctx context.Context, req infer.ReadRequest[TopicArgs, TopicS
 		if current.Restoring() {
 			u := procedure.Restoring(a.Name)
 			recorder.Warn(ctx, u.String()+", so its temporary settings are kept; "+u.Next)
+		}
+		if a.Partitions == 0 { // an import
+			carry.Copy(state.Applied, current)
 		}
 		state.AddDrift(a.Name, kafka.Drift(state.Applied.topic(a.Name), current))
 		a.Partitions, a.ReplicationFactor, a.Config = int(current.Partitions), int(current.ReplicationFactor), observedConfig(a.Config, current.Config)
@@ -276,13 +298,19 @@ func observedConfig(declared, current map[string]string) map[string]string {
 // Delete deletes the topic if deleteData was set, and otherwise leaves it in the cluster.
 func (t Topic) Delete(ctx context.Context, req infer.DeleteRequest[TopicState]) (infer.DeleteResponse, error) {
 	a := req.State.TopicArgs
-	if reason := t.retentionReason(a); reason != "" {
+	if reason := t.retentionReason(a); reason != "" && len(a.Brokers) == 0 {
+		recorder.Warn(ctx, fmt.Sprintf("topic %s and its records stay in the cluster, because %s", a.Name, reason))
+		return infer.DeleteResponse{}, nil
+	} else if reason != "" {
 		recorder.Warn(ctx, fmt.Sprintf("topic %s is no longer declared but was not deleted, because %s; add it back to the stack "+
 			"file to manage it again, or delete it and its records with `ops topic delete %s`", a.Name, reason, a.Name))
 		return infer.DeleteResponse{}, nil
 	}
+	if err := t.env.checkClientDeletion(ctx, req.State); err != nil {
+		return infer.DeleteResponse{}, err
+	}
 	t.redact(ctx, a)
-	admin, err := a.admin(t.env)
+	admin, err := a.admin(ctx, t.env)
 	if err != nil {
 		return infer.DeleteResponse{}, err
 	}
@@ -327,7 +355,7 @@ func (t Topic) describe(ctx context.Context, a TopicArgs) (kafka.Topic, error) {
 	if a.Brokers, newCluster = t.env.existingBrokers(a.Brokers); newCluster {
 		return kafka.Topic{}, errors.New("a broker's container does not exist yet")
 	}
-	admin, err := a.admin(t.env)
+	admin, err := a.admin(ctx, t.env)
 	if err != nil {
 		return kafka.Topic{}, err
 	}
@@ -371,7 +399,7 @@ func (t Topic) previewExpiry(ctx context.Context, declared topics.Topic, current
 	}
 	current.Brokers, _ = t.env.existingBrokers(current.Brokers)
 	var all []expiry.Expiry
-	admin, err := current.admin(t.env)
+	admin, err := current.admin(ctx, t.env)
 	if err == nil {
 		all, err = declared.CheckExpiry(ctx, admin, current.topic(), &t.env.plannedRetention)
 	}

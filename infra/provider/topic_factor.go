@@ -21,7 +21,7 @@ import (
 
 func (t Topic) mayReassign(a TopicArgs) bool {
 	version := kafka.VersionOrDefault(valueOr(a.KafkaVersion, kafka.DefaultVersion))
-	return !value(a.KeepReplicationFactor) && !t.env.Repair.keepsTopic(a.Name) && version.Features.Has(kafka.ReplicaMoves)
+	return len(a.Brokers) > 0 && !value(a.KeepReplicationFactor) && !t.env.Repair.keepsTopic(a.Name) && version.Features.Has(kafka.ReplicaMoves)
 }
 
 // factorEdited reports whether the program has changed the replication factor, now or in an unfinished update.
@@ -42,7 +42,7 @@ func (t Topic) reassign(ctx context.Context, state *TopicState) error {
 }
 
 func (t Topic) changeFactor(ctx context.Context, a TopicArgs) error {
-	admin, err := a.admin(t.env)
+	admin, err := a.admin(ctx, t.env)
 	if err != nil {
 		return err
 	}
@@ -89,7 +89,7 @@ func (t Topic) previewReassignment(ctx context.Context, want, current TopicArgs,
 	limited, cancel := adminpool.LimitDescribe(ctx)
 	defer cancel()
 	current.Brokers, _ = t.env.existingBrokers(current.Brokers)
-	if admin, err := current.admin(t.env); err == nil {
+	if admin, err := current.admin(ctx, t.env); err == nil {
 		if bytes, known := reassign.FactorBytes(limited, admin, want.Name, want.ReplicationFactor); known {
 			step.Detail += " that copies " + phrase.Bytes(bytes)
 		}

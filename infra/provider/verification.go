@@ -27,7 +27,7 @@ import (
 type Verifier func(ctx context.Context, c inventory.Cluster, logins map[string]adminapi.Login, status func(string)) (report string, healthy bool, err error)
 
 // Verification is the phase that ends an update with the checks of ops verify, if the update has changed the cluster or the last
-// checks failed. Only a Cluster should declare it.
+// checks failed.
 type Verification struct{ env *Env }
 
 // VerificationArgs describes the cluster to check.

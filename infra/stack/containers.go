@@ -3,6 +3,7 @@ package stack
 import (
 	"context"
 
+	"weir/infra/internal/config"
 	"weir/infra/internal/containers"
 )
 
@@ -61,3 +62,11 @@ func Faults() []string { return containers.Faults() }
 func Fault(ctx context.Context, cluster, machine, fault string) error {
 	return containers.Fault(ctx, cluster, machine, fault)
 }
+
+// DescribeEngine describes the networks of the container engine. It fails if the engine is unreachable or cannot run machines.
+func DescribeEngine(ctx context.Context) (containers.Engine, error) {
+	return containers.DescribeEngine(ctx)
+}
+
+// PublishedListener is the port of the external listener that containers publish; see Containers.BasePort.
+const PublishedListener = config.PublishedListener

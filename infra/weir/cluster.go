@@ -12,7 +12,9 @@ import (
 	"weir/infra/weir/internal"
 )
 
-// Cluster is a whole cluster, with the same settings as `weir:cluster` in a stack file. Addresses, keys and IDs can be outputs of other resources.
+// Cluster installs Kafka on Linux machines over SSH, and manages its topics and users. Addresses, keys and IDs can be outputs of other resources. The option ignoreChanges has no effect on it; set that on the resources that supply its inputs. Some descriptions mention `ops`, weir's command-line tool.
+//
+// ## Example Usage
 type Cluster struct {
 	pulumi.ResourceState
 
@@ -60,7 +62,7 @@ type clusterArgs struct {
 	DefaultQuotas map[string]float64 `pulumi:"defaultQuotas"`
 	// Installs a Hadoop file system on the same machines. Use `{}` for a NameNode on the first machine and a DataNode on every machine.
 	Hdfs *ClusterHDFS `pulumi:"hdfs"`
-	// Lists files that declare more topics, users and connectors, by their paths in the project directory. In a stack file, an entry of the form `{file: PATH, prefixes: [PREFIX]}` confines the file to names with those prefixes. The limits are 200 files and 4 MiB in total. See [Team files](docs/team-files.md).
+	// Lists files that declare more topics, users and connectors, by their paths in the project directory. The limits are 200 files and 4 MiB in total. See [Team files](docs/team-files.md).
 	Include []string `pulumi:"include"`
 	// Controls the installation of a Java runtime.
 	Java *ClusterJava `pulumi:"java"`
@@ -76,7 +78,7 @@ type clusterArgs struct {
 	Name *string `pulumi:"name"`
 	// Holds the operating system settings of every machine.
 	Os *ClusterOS `pulumi:"os"`
-	// Makes every change that [expires records](docs/data.md#changes-that-expire-records) require `--yes-delete-data`, and makes `ops up` require `--yes` without a terminal. `ops init` and `ops adopt` set it.
+	// Makes every change that [expires records](docs/data.md#changes-that-expire-records) fail unless `WEIR_EXPIRE_RECORDS` lists the topic.
 	RequireConfirmation *bool `pulumi:"requireConfirmation"`
 	// The cluster's secrets, with the same keys as a stack's secrets, such as `sshPassphrase`, `sshPassword`, `sshPrivateKey`, `sudoPassword`, `password.USER` and `kafka.SETTING`. A key that is not listed here is looked up in the stack's config, under `weir:KEY`.
 	Secrets map[string]string `pulumi:"secrets"`
@@ -84,7 +86,7 @@ type clusterArgs struct {
 	Spark *ClusterSpark `pulumi:"spark"`
 	// Configures how weir connects to machines other than containers.
 	Ssh *ClusterSSH `pulumi:"ssh"`
-	// Restricts the topics that the stack file and its included files may declare.
+	// Restricts the topics that the cluster and its included files may declare.
 	TopicRules *ClusterTopicRules `pulumi:"topicRules"`
 	// Lists the cluster's topics. The topics that jobs need are appended automatically.
 	Topics []ClusterTopic `pulumi:"topics"`
@@ -108,7 +110,7 @@ type ClusterArgs struct {
 	DefaultQuotas pulumi.Float64MapInput
 	// Installs a Hadoop file system on the same machines. Use `{}` for a NameNode on the first machine and a DataNode on every machine.
 	Hdfs ClusterHDFSPtrInput
-	// Lists files that declare more topics, users and connectors, by their paths in the project directory. In a stack file, an entry of the form `{file: PATH, prefixes: [PREFIX]}` confines the file to names with those prefixes. The limits are 200 files and 4 MiB in total. See [Team files](docs/team-files.md).
+	// Lists files that declare more topics, users and connectors, by their paths in the project directory. The limits are 200 files and 4 MiB in total. See [Team files](docs/team-files.md).
 	Include pulumi.StringArrayInput
 	// Controls the installation of a Java runtime.
 	Java ClusterJavaPtrInput
@@ -124,7 +126,7 @@ type ClusterArgs struct {
 	Name pulumi.StringPtrInput
 	// Holds the operating system settings of every machine.
 	Os ClusterOSPtrInput
-	// Makes every change that [expires records](docs/data.md#changes-that-expire-records) require `--yes-delete-data`, and makes `ops up` require `--yes` without a terminal. `ops init` and `ops adopt` set it.
+	// Makes every change that [expires records](docs/data.md#changes-that-expire-records) fail unless `WEIR_EXPIRE_RECORDS` lists the topic.
 	RequireConfirmation pulumi.BoolPtrInput
 	// The cluster's secrets, with the same keys as a stack's secrets, such as `sshPassphrase`, `sshPassword`, `sshPrivateKey`, `sudoPassword`, `password.USER` and `kafka.SETTING`. A key that is not listed here is looked up in the stack's config, under `weir:KEY`.
 	Secrets pulumi.StringMapInput
@@ -132,7 +134,7 @@ type ClusterArgs struct {
 	Spark ClusterSparkPtrInput
 	// Configures how weir connects to machines other than containers.
 	Ssh ClusterSSHPtrInput
-	// Restricts the topics that the stack file and its included files may declare.
+	// Restricts the topics that the cluster and its included files may declare.
 	TopicRules ClusterTopicRulesPtrInput
 	// Lists the cluster's topics. The topics that jobs need are appended automatically.
 	Topics ClusterTopicArrayInput

@@ -12,7 +12,7 @@ import (
 	"weir/infra/weir/internal"
 )
 
-// Connect is a cluster of Kafka Connect workers. A change restarts them one at a time, and waits for their tasks. The workers' internal topics and ACLs must exist.
+// Connect is a cluster of Kafka Connect workers. A change restarts them one at a time, and waits for their tasks. The workers' internal topics and ACLs must exist. Prefer a Cluster, which creates this resource.
 type Connect struct {
 	pulumi.CustomResourceState
 

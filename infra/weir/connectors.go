@@ -12,7 +12,7 @@ import (
 	"weir/infra/weir/internal"
 )
 
-// Connectors is a set of Kafka Connect connectors and mirrors, with their secrets and ACLs. A worker validates all of them before any is changed. Connectors that are not in the set are not changed.
+// Connectors is a set of Kafka Connect connectors and mirrors, with their secrets and ACLs. A worker validates all of them before any is changed. Connectors that are not in the set are not changed. Prefer a Cluster, which creates this resource.
 type Connectors struct {
 	pulumi.CustomResourceState
 
@@ -34,7 +34,7 @@ type Connectors struct {
 	Lost LostMachineArrayOutput `pulumi:"lost"`
 	// The mirrors.
 	Mirrors MirrorArrayOutput `pulumi:"mirrors"`
-	// The name of the set, which must be unique in the cluster. The set of the stack file is named stack.
+	// The name of the set, which must be unique in the cluster. The set of the cluster is named stack.
 	Name pulumi.StringOutput `pulumi:"name"`
 	// Computed: normally empty. If a refresh finds a difference or cannot reach any worker, it stores the reason here.
 	Pending pulumi.StringPtrOutput `pulumi:"pending"`
@@ -137,7 +137,7 @@ type connectorsArgs struct {
 	KafkaVersion *string `pulumi:"kafkaVersion"`
 	// The mirrors.
 	Mirrors []Mirror `pulumi:"mirrors"`
-	// The name of the set, which must be unique in the cluster. The set of the stack file is named stack.
+	// The name of the set, which must be unique in the cluster. The set of the cluster is named stack.
 	Name string `pulumi:"name"`
 	// Computed: normally empty. If a refresh finds a difference or cannot reach any worker, it stores the reason here.
 	Pending *string `pulumi:"pending"`
@@ -171,7 +171,7 @@ type ConnectorsArgs struct {
 	KafkaVersion pulumi.StringPtrInput
 	// The mirrors.
 	Mirrors MirrorArrayInput
-	// The name of the set, which must be unique in the cluster. The set of the stack file is named stack.
+	// The name of the set, which must be unique in the cluster. The set of the cluster is named stack.
 	Name pulumi.StringInput
 	// Computed: normally empty. If a refresh finds a difference or cannot reach any worker, it stores the reason here.
 	Pending pulumi.StringPtrInput
@@ -273,7 +273,7 @@ func (o ConnectorsOutput) Mirrors() MirrorArrayOutput {
 	return o.ApplyT(func(v *Connectors) MirrorArrayOutput { return v.Mirrors }).(MirrorArrayOutput)
 }
 
-// The name of the set, which must be unique in the cluster. The set of the stack file is named stack.
+// The name of the set, which must be unique in the cluster. The set of the cluster is named stack.
 func (o ConnectorsOutput) Name() pulumi.StringOutput {
 	return o.ApplyT(func(v *Connectors) pulumi.StringOutput { return v.Name }).(pulumi.StringOutput)
 }

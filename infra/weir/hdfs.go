@@ -12,7 +12,7 @@ import (
 	"weir/infra/weir/internal"
 )
 
-// Hdfs is an HDFS cluster. A change restarts its servers one machine at a time, with the NameNode last.
+// Hdfs is an HDFS cluster. A change restarts its servers one machine at a time, with the NameNode last. Prefer a Cluster, which creates this resource.
 type Hdfs struct {
 	pulumi.CustomResourceState
 

@@ -12,7 +12,7 @@ import (
 	"weir/infra/weir/internal"
 )
 
-// Host manages the Java runtime and operating system settings of a machine that is reachable over SSH.
+// Host manages the Java runtime and operating system settings of a machine that is reachable over SSH. Prefer a Cluster, which creates this resource.
 type Host struct {
 	pulumi.CustomResourceState
 

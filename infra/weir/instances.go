@@ -12,7 +12,7 @@ import (
 	"weir/infra/weir/internal"
 )
 
-// Instances tracks which virtual machine is behind each machine name of a Cluster resource, which declares it. It waits for new machines to boot, pins their host keys, and refuses replacements that would lose data.
+// Instances tracks which virtual machine is behind each machine name of a Cluster resource, which declares it. It waits for new machines to boot, pins their host keys, and refuses replacements that would lose data. Only a Cluster should create this resource.
 type Instances struct {
 	pulumi.CustomResourceState
 

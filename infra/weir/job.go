@@ -12,7 +12,7 @@ import (
 	"weir/infra/weir/internal"
 )
 
-// Job is a static binary that runs on a machine as a systemd service.
+// Job is a static binary that runs on a machine as a systemd service. Prefer a Cluster, which creates this resource.
 type Job struct {
 	pulumi.CustomResourceState
 

@@ -12,7 +12,7 @@ import (
 	"weir/infra/weir/internal"
 )
 
-// Kafka manages the brokers and controllers of a cluster. A change restarts them one machine at a time, with the active controller last. They form a single resource because the order is only known at the time of the change.
+// Kafka manages the brokers and controllers of a cluster. A change restarts them one machine at a time, with the active controller last. They form a single resource because the order is only known at the time of the change. Prefer a Cluster, which creates this resource.
 type Kafka struct {
 	pulumi.CustomResourceState
 
@@ -104,7 +104,7 @@ type Kafka struct {
 	Plugins PluginArrayOutput `pulumi:"plugins"`
 	// The port of the plaintext listener. Defaults to 9092.
 	Port pulumi.IntPtrOutput `pulumi:"port"`
-	// RaiseLevels finalizes upgrades automatically by raising the feature levels to match the installed Kafka version. This happens on the next up after the one that upgrades the software, and cannot be undone.
+	// RaiseLevels finalizes upgrades automatically by raising the feature levels to match the installed Kafka version. This happens on the next update after the one that upgrades the software, and cannot be undone.
 	RaiseLevels pulumi.BoolPtrOutput `pulumi:"raiseLevels"`
 	// How fast a broker may copy the replicas that it has lost: a rate such as 80MiB/s, or auto. Defaults to no limit.
 	RebuildThrottle pulumi.StringPtrOutput `pulumi:"rebuildThrottle"`
@@ -273,7 +273,7 @@ type kafkaArgs struct {
 	Plugins []Plugin `pulumi:"plugins"`
 	// The port of the plaintext listener. Defaults to 9092.
 	Port *int `pulumi:"port"`
-	// RaiseLevels finalizes upgrades automatically by raising the feature levels to match the installed Kafka version. This happens on the next up after the one that upgrades the software, and cannot be undone.
+	// RaiseLevels finalizes upgrades automatically by raising the feature levels to match the installed Kafka version. This happens on the next update after the one that upgrades the software, and cannot be undone.
 	RaiseLevels *bool `pulumi:"raiseLevels"`
 	// How fast a broker may copy the replicas that it has lost: a rate such as 80MiB/s, or auto. Defaults to no limit.
 	RebuildThrottle *string `pulumi:"rebuildThrottle"`
@@ -385,7 +385,7 @@ type KafkaArgs struct {
 	Plugins PluginArrayInput
 	// The port of the plaintext listener. Defaults to 9092.
 	Port pulumi.IntPtrInput
-	// RaiseLevels finalizes upgrades automatically by raising the feature levels to match the installed Kafka version. This happens on the next up after the one that upgrades the software, and cannot be undone.
+	// RaiseLevels finalizes upgrades automatically by raising the feature levels to match the installed Kafka version. This happens on the next update after the one that upgrades the software, and cannot be undone.
 	RaiseLevels pulumi.BoolPtrInput
 	// How fast a broker may copy the replicas that it has lost: a rate such as 80MiB/s, or auto. Defaults to no limit.
 	RebuildThrottle pulumi.StringPtrInput
@@ -672,7 +672,7 @@ func (o KafkaOutput) Port() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.IntPtrOutput { return v.Port }).(pulumi.IntPtrOutput)
 }
 
-// RaiseLevels finalizes upgrades automatically by raising the feature levels to match the installed Kafka version. This happens on the next up after the one that upgrades the software, and cannot be undone.
+// RaiseLevels finalizes upgrades automatically by raising the feature levels to match the installed Kafka version. This happens on the next update after the one that upgrades the software, and cannot be undone.
 func (o KafkaOutput) RaiseLevels() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.BoolPtrOutput { return v.RaiseLevels }).(pulumi.BoolPtrOutput)
 }

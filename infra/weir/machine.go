@@ -22,8 +22,10 @@ type Machine struct {
 	HostKey pulumi.StringPtrOutput `pulumi:"hostKey"`
 	// The ID of the container. A new container has a new ID and an empty disk.
 	InstanceId pulumi.StringPtrOutput `pulumi:"instanceId"`
-	// The IP address of the container. Like the address of a cloud VM, it is unknown until the container exists.
+	// The same value as ipAddress, with an optional type.
 	Ip pulumi.StringPtrOutput `pulumi:"ip"`
+	// The IP address of the container. Like the address of a cloud VM, it is unknown until the container exists.
+	IpAddress pulumi.StringOutput `pulumi:"ipAddress"`
 	// The directory that holds the stack's SSH keys. It is created if it does not exist.
 	KeysDir pulumi.StringOutput `pulumi:"keysDir"`
 	// The path of the known_hosts file that contains the machine's host key.
@@ -36,6 +38,8 @@ type Machine struct {
 	Power pulumi.StringPtrOutput `pulumi:"power"`
 	// The path of the private key for logging in as root, for use in the connections of other resources.
 	PrivateKeyFile pulumi.StringPtrOutput `pulumi:"privateKeyFile"`
+	// The port on 127.0.0.1 that leads to the machine's sshd, for engines without a route to the containers. The next port leads to its port 9192.
+	PublishedPort pulumi.IntPtrOutput `pulumi:"publishedPort"`
 	// The name of the stack. Machines in the same stack share a network and are cleaned up together.
 	Stack pulumi.StringOutput `pulumi:"stack"`
 	// The IPv4 subnet of the stack's network, in CIDR notation.
@@ -107,6 +111,8 @@ type machineArgs struct {
 	Memory *int `pulumi:"memory"`
 	// Computed: the desired power state, which is always running. A refresh replaces it with the observed state.
 	Power *string `pulumi:"power"`
+	// The port on 127.0.0.1 that leads to the machine's sshd, for engines without a route to the containers. The next port leads to its port 9192.
+	PublishedPort *int `pulumi:"publishedPort"`
 	// The name of the stack. Machines in the same stack share a network and are cleaned up together.
 	Stack string `pulumi:"stack"`
 	// The IPv4 subnet of the stack's network, in CIDR notation.
@@ -125,6 +131,8 @@ type MachineArgs struct {
 	Memory pulumi.IntPtrInput
 	// Computed: the desired power state, which is always running. A refresh replaces it with the observed state.
 	Power pulumi.StringPtrInput
+	// The port on 127.0.0.1 that leads to the machine's sshd, for engines without a route to the containers. The next port leads to its port 9192.
+	PublishedPort pulumi.IntPtrInput
 	// The name of the stack. Machines in the same stack share a network and are cleaned up together.
 	Stack pulumi.StringInput
 	// The IPv4 subnet of the stack's network, in CIDR notation.
@@ -183,9 +191,14 @@ func (o MachineOutput) InstanceId() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Machine) pulumi.StringPtrOutput { return v.InstanceId }).(pulumi.StringPtrOutput)
 }
 
-// The IP address of the container. Like the address of a cloud VM, it is unknown until the container exists.
+// The same value as ipAddress, with an optional type.
 func (o MachineOutput) Ip() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Machine) pulumi.StringPtrOutput { return v.Ip }).(pulumi.StringPtrOutput)
+}
+
+// The IP address of the container. Like the address of a cloud VM, it is unknown until the container exists.
+func (o MachineOutput) IpAddress() pulumi.StringOutput {
+	return o.ApplyT(func(v *Machine) pulumi.StringOutput { return v.IpAddress }).(pulumi.StringOutput)
 }
 
 // The directory that holds the stack's SSH keys. It is created if it does not exist.
@@ -216,6 +229,11 @@ func (o MachineOutput) Power() pulumi.StringPtrOutput {
 // The path of the private key for logging in as root, for use in the connections of other resources.
 func (o MachineOutput) PrivateKeyFile() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Machine) pulumi.StringPtrOutput { return v.PrivateKeyFile }).(pulumi.StringPtrOutput)
+}
+
+// The port on 127.0.0.1 that leads to the machine's sshd, for engines without a route to the containers. The next port leads to its port 9192.
+func (o MachineOutput) PublishedPort() pulumi.IntPtrOutput {
+	return o.ApplyT(func(v *Machine) pulumi.IntPtrOutput { return v.PublishedPort }).(pulumi.IntPtrOutput)
 }
 
 // The name of the stack. Machines in the same stack share a network and are cleaned up together.

@@ -12,7 +12,7 @@ import (
 	"weir/infra/weir/internal"
 )
 
-// Metrics exposes broker and controller metrics to Prometheus. It never restarts a server, so the metrics appear after the server's next restart.
+// Metrics exposes broker and controller metrics to Prometheus. It never restarts a server, so the metrics appear after the server's next restart. Prefer a Cluster, which creates this resource.
 type Metrics struct {
 	pulumi.CustomResourceState
 

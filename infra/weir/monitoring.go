@@ -12,7 +12,7 @@ import (
 	"weir/infra/weir/internal"
 )
 
-// Monitoring runs Prometheus with alerting rules on one or two machines and collects metrics from all machines. A machine that cannot install the packages is skipped.
+// Monitoring runs Prometheus with alerting rules on one or two machines and collects metrics from all machines. A machine that cannot install the packages is skipped. Prefer a Cluster, which creates this resource.
 type Monitoring struct {
 	pulumi.CustomResourceState
 

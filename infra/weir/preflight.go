@@ -12,7 +12,7 @@ import (
 	"weir/infra/weir/internal"
 )
 
-// Preflight is the phase of an update that checks the machines before any of them is changed. It runs when they or their requirements change. Only a Cluster should declare it.
+// Preflight is the phase of an update that checks the machines before any of them is changed. It runs when they or their requirements change. Only a Cluster should create this resource.
 type Preflight struct {
 	pulumi.CustomResourceState
 

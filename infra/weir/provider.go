@@ -11,6 +11,7 @@ import (
 	"weir/infra/weir/internal"
 )
 
+// The configuration holds the credentials of a Kafka client, with which the provider manages each Topic that lists no brokers. No other resource needs them.
 type Provider struct {
 	pulumi.ProviderResourceState
 }
@@ -22,6 +23,12 @@ func NewProvider(ctx *pulumi.Context,
 		args = &ProviderArgs{}
 	}
 
+	if args.ClientKey != nil {
+		args.ClientKey = pulumi.ToSecret(args.ClientKey).(pulumi.StringPtrInput)
+	}
+	if args.Password != nil {
+		args.Password = pulumi.ToSecret(args.Password).(pulumi.StringPtrInput)
+	}
 	opts = internal.PkgResourceDefaultOpts(opts)
 	var resource Provider
 	err := ctx.RegisterResource("pulumi:providers:weir", name, args, &resource, opts...)
@@ -32,10 +39,46 @@ func NewProvider(ctx *pulumi.Context,
 }
 
 type providerArgs struct {
+	// The brokers' addresses as host:port, separated by commas. They replace those in clientConfig.
+	BootstrapServers *string `pulumi:"bootstrapServers"`
+	// The PEM-encoded CA certificates that verify the brokers. Defaults to the system's CAs.
+	CaCertificate *string `pulumi:"caCertificate"`
+	// The PEM-encoded certificate chain for mTLS.
+	ClientCertificate *string `pulumi:"clientCertificate"`
+	// The path of a Java or librdkafka client's properties file, instead of the other settings.
+	ClientConfig *string `pulumi:"clientConfig"`
+	// The PEM-encoded private key for mTLS.
+	ClientKey *string `pulumi:"clientKey"`
+	// The SASL password.
+	Password *string `pulumi:"password"`
+	// The SASL mechanism: SCRAM-SHA-512 (the default), SCRAM-SHA-256 or PLAIN. A Cluster changes it with each password rotation.
+	SaslMechanism *string `pulumi:"saslMechanism"`
+	// The value of security.protocol. Defaults to SASL_SSL with a login, SSL with a certificate, and otherwise PLAINTEXT.
+	SecurityProtocol *string `pulumi:"securityProtocol"`
+	// The SASL username.
+	Username *string `pulumi:"username"`
 }
 
 // The set of arguments for constructing a Provider resource.
 type ProviderArgs struct {
+	// The brokers' addresses as host:port, separated by commas. They replace those in clientConfig.
+	BootstrapServers pulumi.StringPtrInput
+	// The PEM-encoded CA certificates that verify the brokers. Defaults to the system's CAs.
+	CaCertificate pulumi.StringPtrInput
+	// The PEM-encoded certificate chain for mTLS.
+	ClientCertificate pulumi.StringPtrInput
+	// The path of a Java or librdkafka client's properties file, instead of the other settings.
+	ClientConfig pulumi.StringPtrInput
+	// The PEM-encoded private key for mTLS.
+	ClientKey pulumi.StringPtrInput
+	// The SASL password.
+	Password pulumi.StringPtrInput
+	// The SASL mechanism: SCRAM-SHA-512 (the default), SCRAM-SHA-256 or PLAIN. A Cluster changes it with each password rotation.
+	SaslMechanism pulumi.StringPtrInput
+	// The value of security.protocol. Defaults to SASL_SSL with a login, SSL with a certificate, and otherwise PLAINTEXT.
+	SecurityProtocol pulumi.StringPtrInput
+	// The SASL username.
+	Username pulumi.StringPtrInput
 }
 
 func (ProviderArgs) ElementType() reflect.Type {

@@ -965,7 +965,7 @@ type ClusterConnector struct {
 	Name string `pulumi:"name"`
 	// Lists topics that the connector reads and that its settings do not reveal. The workers of a secured cluster get ACLs for them. A trailing * matches any suffix.
 	Read []string `pulumi:"read"`
-	// Maps settings to the names of the secrets that hold their values. For example, set the secret `ordersDb` with `ops secret set connect.ordersDb`.
+	// Maps settings to the names of the secrets that hold their values. For example, set the secret `ordersDb` as `connect.ordersDb` in the cluster's `secrets`.
 	Secrets map[string]string `pulumi:"secrets"`
 	// The maximum number of tasks. Defaults to 1 task.
 	Tasks *int `pulumi:"tasks"`
@@ -994,7 +994,7 @@ type ClusterConnectorArgs struct {
 	Name pulumi.StringInput `pulumi:"name"`
 	// Lists topics that the connector reads and that its settings do not reveal. The workers of a secured cluster get ACLs for them. A trailing * matches any suffix.
 	Read pulumi.StringArrayInput `pulumi:"read"`
-	// Maps settings to the names of the secrets that hold their values. For example, set the secret `ordersDb` with `ops secret set connect.ordersDb`.
+	// Maps settings to the names of the secrets that hold their values. For example, set the secret `ordersDb` as `connect.ordersDb` in the cluster's `secrets`.
 	Secrets pulumi.StringMapInput `pulumi:"secrets"`
 	// The maximum number of tasks. Defaults to 1 task.
 	Tasks pulumi.IntPtrInput `pulumi:"tasks"`
@@ -1074,7 +1074,7 @@ func (o ClusterConnectorOutput) Read() pulumi.StringArrayOutput {
 	return o.ApplyT(func(v ClusterConnector) []string { return v.Read }).(pulumi.StringArrayOutput)
 }
 
-// Maps settings to the names of the secrets that hold their values. For example, set the secret `ordersDb` with `ops secret set connect.ordersDb`.
+// Maps settings to the names of the secrets that hold their values. For example, set the secret `ordersDb` as `connect.ordersDb` in the cluster's `secrets`.
 func (o ClusterConnectorOutput) Secrets() pulumi.StringMapOutput {
 	return o.ApplyT(func(v ClusterConnector) map[string]string { return v.Secrets }).(pulumi.StringMapOutput)
 }
@@ -1111,6 +1111,8 @@ func (o ClusterConnectorArrayOutput) Index(i pulumi.IntInput) ClusterConnectorOu
 
 // Containers configures the container machines that weir creates.
 type ClusterContainers struct {
+	// Publishes ports on 127.0.0.1, for [engines without a route](docs/testing.md#docker-engines) to the containers. The container with the Nth address of the subnet gets `basePort` + 2N for SSH, and the next port for an external listener on port 9192, which needs no `advertised`.
+	BasePort *int `pulumi:"basePort"`
 	// The memory limit of each container. 0 means no limit. Defaults to `0`.
 	Memory *string `pulumi:"memory"`
 	// The containers' dedicated network. Its first address is the gateway. Defaults to `172.30.77.0/24`.
@@ -1130,6 +1132,8 @@ type ClusterContainersInput interface {
 
 // Containers configures the container machines that weir creates.
 type ClusterContainersArgs struct {
+	// Publishes ports on 127.0.0.1, for [engines without a route](docs/testing.md#docker-engines) to the containers. The container with the Nth address of the subnet gets `basePort` + 2N for SSH, and the next port for an external listener on port 9192, which needs no `advertised`.
+	BasePort pulumi.IntPtrInput `pulumi:"basePort"`
 	// The memory limit of each container. 0 means no limit. Defaults to `0`.
 	Memory pulumi.StringPtrInput `pulumi:"memory"`
 	// The containers' dedicated network. Its first address is the gateway. Defaults to `172.30.77.0/24`.
@@ -1214,6 +1218,11 @@ func (o ClusterContainersOutput) ToClusterContainersPtrOutputWithContext(ctx con
 	}).(ClusterContainersPtrOutput)
 }
 
+// Publishes ports on 127.0.0.1, for [engines without a route](docs/testing.md#docker-engines) to the containers. The container with the Nth address of the subnet gets `basePort` + 2N for SSH, and the next port for an external listener on port 9192, which needs no `advertised`.
+func (o ClusterContainersOutput) BasePort() pulumi.IntPtrOutput {
+	return o.ApplyT(func(v ClusterContainers) *int { return v.BasePort }).(pulumi.IntPtrOutput)
+}
+
 // The memory limit of each container. 0 means no limit. Defaults to `0`.
 func (o ClusterContainersOutput) Memory() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterContainers) *string { return v.Memory }).(pulumi.StringPtrOutput)
@@ -1246,6 +1255,16 @@ func (o ClusterContainersPtrOutput) Elem() ClusterContainersOutput {
 		var ret ClusterContainers
 		return ret
 	}).(ClusterContainersOutput)
+}
+
+// Publishes ports on 127.0.0.1, for [engines without a route](docs/testing.md#docker-engines) to the containers. The container with the Nth address of the subnet gets `basePort` + 2N for SSH, and the next port for an external listener on port 9192, which needs no `advertised`.
+func (o ClusterContainersPtrOutput) BasePort() pulumi.IntPtrOutput {
+	return o.ApplyT(func(v *ClusterContainers) *int {
+		if v == nil {
+			return nil
+		}
+		return v.BasePort
+	}).(pulumi.IntPtrOutput)
 }
 
 // The memory limit of each container. 0 means no limit. Defaults to `0`.
@@ -1986,7 +2005,7 @@ func (o ClusterJavaPtrOutput) Install() pulumi.BoolPtrOutput {
 
 // Job is a program that runs on one of the cluster's machines.
 type ClusterJob struct {
-	// Holds additional flags for the program, without the leading dashes. The program's help lists them, for example `bin/jobs/linux-amd64/weir-producer --help`. For `producer` and `popularity` jobs, `ops up` rejects invalid flags before it changes any machine.
+	// Holds additional flags for the program, without the leading dashes. The program's help lists them, for example `bin/jobs/linux-amd64/weir-producer --help`. For `producer` and `popularity` jobs, `pulumi up` rejects invalid flags before it changes any machine.
 	Args map[string]string `pulumi:"args"`
 	// Lists the command-line arguments for `jar`.
 	Arguments []string `pulumi:"arguments"`
@@ -2031,7 +2050,7 @@ type ClusterJobInput interface {
 
 // Job is a program that runs on one of the cluster's machines.
 type ClusterJobArgs struct {
-	// Holds additional flags for the program, without the leading dashes. The program's help lists them, for example `bin/jobs/linux-amd64/weir-producer --help`. For `producer` and `popularity` jobs, `ops up` rejects invalid flags before it changes any machine.
+	// Holds additional flags for the program, without the leading dashes. The program's help lists them, for example `bin/jobs/linux-amd64/weir-producer --help`. For `producer` and `popularity` jobs, `pulumi up` rejects invalid flags before it changes any machine.
 	Args pulumi.StringMapInput `pulumi:"args"`
 	// Lists the command-line arguments for `jar`.
 	Arguments pulumi.StringArrayInput `pulumi:"arguments"`
@@ -2115,7 +2134,7 @@ func (o ClusterJobOutput) ToClusterJobOutputWithContext(ctx context.Context) Clu
 	return o
 }
 
-// Holds additional flags for the program, without the leading dashes. The program's help lists them, for example `bin/jobs/linux-amd64/weir-producer --help`. For `producer` and `popularity` jobs, `ops up` rejects invalid flags before it changes any machine.
+// Holds additional flags for the program, without the leading dashes. The program's help lists them, for example `bin/jobs/linux-amd64/weir-producer --help`. For `producer` and `popularity` jobs, `pulumi up` rejects invalid flags before it changes any machine.
 func (o ClusterJobOutput) Args() pulumi.StringMapOutput {
 	return o.ApplyT(func(v ClusterJob) map[string]string { return v.Args }).(pulumi.StringMapOutput)
 }
@@ -2463,7 +2482,7 @@ type ClusterKafka struct {
 	Brokers map[string]int `pulumi:"brokers"`
 	// The ZooKeeper path under which the cluster stores its metadata, such as `/kafka`. Defaults to the root path.
 	Chroot *string `pulumi:"chroot"`
-	// Holds additional settings for server.properties. Settings that have a dedicated key in the stack file are rejected.
+	// Holds additional settings for server.properties. Settings that have their own input are rejected.
 	Config map[string]string `pulumi:"config"`
 	// The directory for configuration files. Defaults to `/etc/weir/kafka`.
 	ConfigDir *string `pulumi:"configDir"`
@@ -2489,7 +2508,7 @@ type ClusterKafka struct {
 	Heap *string `pulumi:"heap"`
 	// How long `beforeRestart` or `afterRestart` may run before it is killed. Defaults to `600`.
 	HookTimeoutSeconds *int `pulumi:"hookTimeoutSeconds"`
-	// Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` shortens the startup at the cost of peak performance. It can also contain system properties (`-Dname=value`). `-XX:SharedArchiveFile=PATH` names a class data sharing archive, which halves the work of starting a server. With Kafka 3.9.2 and 4.4.0, an `ops up` that changes the brokers creates a missing archive in the background.
+	// Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` shortens the startup at the cost of peak performance. It can also contain system properties (`-Dname=value`). `-XX:SharedArchiveFile=PATH` names a class data sharing archive, which halves the work of starting a server. With Kafka 3.9.2 and 4.4.0, an update that changes the brokers creates a missing archive in the background.
 	JvmOptions *string `pulumi:"jvmOptions"`
 	// Defines custom listeners, which replace `port`, `tls` and `security`. They require a cluster without ZooKeeper. The first one is the inter-broker listener. Configure their authentication and encryption under `config`, using Kafka's own settings.
 	Listeners []ClusterListener `pulumi:"listeners"`
@@ -2511,7 +2530,7 @@ type ClusterKafka struct {
 	Plugins []ClusterPlugin `pulumi:"plugins"`
 	// The port of the plaintext listener. Defaults to `9092`.
 	Port *int `pulumi:"port"`
-	// Finalizes upgrades automatically: the next `ops up` after an upgrade raises the feature levels to match the software. This cannot be undone.
+	// Finalizes upgrades automatically: the next `pulumi up` after an upgrade raises the feature levels to match the software. This cannot be undone.
 	RaiseLevels *bool `pulumi:"raiseLevels"`
 	// Limits how fast a broker copies the replicas that it has lost with a disk or a machine, and keeps leadership off it during the copy. It is a rate such as `80MiB/s`, or `auto`. See [Throttle a rebuild](docs/data.md#throttle-a-rebuild). Defaults to no limit.
 	RebuildThrottle *string `pulumi:"rebuildThrottle"`
@@ -2519,7 +2538,7 @@ type ClusterKafka struct {
 	Receipt *bool `pulumi:"receipt"`
 	// Selects an Apache Kafka distribution archive to install. Defaults to weir's pinned release of `version`.
 	Release *ClusterRelease `pulumi:"release"`
-	// Lists the server settings whose values are stored as stack secrets. For example, set `ssl.keystore.password` with `ops secret set kafka.ssl.keystore.password`.
+	// Lists the server settings whose values are stored as stack secrets. For example, set `ssl.keystore.password` as `kafka.ssl.keystore.password` in the cluster's `secrets`.
 	Secrets []string `pulumi:"secrets"`
 	// Enables authentication, by client certificate (mTLS) or password (SASL/SCRAM), and enforces ACLs. It requires `tls` and a cluster without ZooKeeper. Use `{}` for the default port. If omitted, anyone who can reach a broker can read and write.
 	Security *ClusterSecurity `pulumi:"security"`
@@ -2564,7 +2583,7 @@ type ClusterKafkaArgs struct {
 	Brokers pulumi.IntMapInput `pulumi:"brokers"`
 	// The ZooKeeper path under which the cluster stores its metadata, such as `/kafka`. Defaults to the root path.
 	Chroot pulumi.StringPtrInput `pulumi:"chroot"`
-	// Holds additional settings for server.properties. Settings that have a dedicated key in the stack file are rejected.
+	// Holds additional settings for server.properties. Settings that have their own input are rejected.
 	Config pulumi.StringMapInput `pulumi:"config"`
 	// The directory for configuration files. Defaults to `/etc/weir/kafka`.
 	ConfigDir pulumi.StringPtrInput `pulumi:"configDir"`
@@ -2590,7 +2609,7 @@ type ClusterKafkaArgs struct {
 	Heap pulumi.StringPtrInput `pulumi:"heap"`
 	// How long `beforeRestart` or `afterRestart` may run before it is killed. Defaults to `600`.
 	HookTimeoutSeconds pulumi.IntPtrInput `pulumi:"hookTimeoutSeconds"`
-	// Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` shortens the startup at the cost of peak performance. It can also contain system properties (`-Dname=value`). `-XX:SharedArchiveFile=PATH` names a class data sharing archive, which halves the work of starting a server. With Kafka 3.9.2 and 4.4.0, an `ops up` that changes the brokers creates a missing archive in the background.
+	// Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` shortens the startup at the cost of peak performance. It can also contain system properties (`-Dname=value`). `-XX:SharedArchiveFile=PATH` names a class data sharing archive, which halves the work of starting a server. With Kafka 3.9.2 and 4.4.0, an update that changes the brokers creates a missing archive in the background.
 	JvmOptions pulumi.StringPtrInput `pulumi:"jvmOptions"`
 	// Defines custom listeners, which replace `port`, `tls` and `security`. They require a cluster without ZooKeeper. The first one is the inter-broker listener. Configure their authentication and encryption under `config`, using Kafka's own settings.
 	Listeners ClusterListenerArrayInput `pulumi:"listeners"`
@@ -2612,7 +2631,7 @@ type ClusterKafkaArgs struct {
 	Plugins ClusterPluginArrayInput `pulumi:"plugins"`
 	// The port of the plaintext listener. Defaults to `9092`.
 	Port pulumi.IntPtrInput `pulumi:"port"`
-	// Finalizes upgrades automatically: the next `ops up` after an upgrade raises the feature levels to match the software. This cannot be undone.
+	// Finalizes upgrades automatically: the next `pulumi up` after an upgrade raises the feature levels to match the software. This cannot be undone.
 	RaiseLevels pulumi.BoolPtrInput `pulumi:"raiseLevels"`
 	// Limits how fast a broker copies the replicas that it has lost with a disk or a machine, and keeps leadership off it during the copy. It is a rate such as `80MiB/s`, or `auto`. See [Throttle a rebuild](docs/data.md#throttle-a-rebuild). Defaults to no limit.
 	RebuildThrottle pulumi.StringPtrInput `pulumi:"rebuildThrottle"`
@@ -2620,7 +2639,7 @@ type ClusterKafkaArgs struct {
 	Receipt pulumi.BoolPtrInput `pulumi:"receipt"`
 	// Selects an Apache Kafka distribution archive to install. Defaults to weir's pinned release of `version`.
 	Release ClusterReleasePtrInput `pulumi:"release"`
-	// Lists the server settings whose values are stored as stack secrets. For example, set `ssl.keystore.password` with `ops secret set kafka.ssl.keystore.password`.
+	// Lists the server settings whose values are stored as stack secrets. For example, set `ssl.keystore.password` as `kafka.ssl.keystore.password` in the cluster's `secrets`.
 	Secrets pulumi.StringArrayInput `pulumi:"secrets"`
 	// Enables authentication, by client certificate (mTLS) or password (SASL/SCRAM), and enforces ACLs. It requires `tls` and a cluster without ZooKeeper. Use `{}` for the default port. If omitted, anyone who can reach a broker can read and write.
 	Security ClusterSecurityPtrInput `pulumi:"security"`
@@ -2754,7 +2773,7 @@ func (o ClusterKafkaOutput) Chroot() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterKafka) *string { return v.Chroot }).(pulumi.StringPtrOutput)
 }
 
-// Holds additional settings for server.properties. Settings that have a dedicated key in the stack file are rejected.
+// Holds additional settings for server.properties. Settings that have their own input are rejected.
 func (o ClusterKafkaOutput) Config() pulumi.StringMapOutput {
 	return o.ApplyT(func(v ClusterKafka) map[string]string { return v.Config }).(pulumi.StringMapOutput)
 }
@@ -2819,7 +2838,7 @@ func (o ClusterKafkaOutput) HookTimeoutSeconds() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v ClusterKafka) *int { return v.HookTimeoutSeconds }).(pulumi.IntPtrOutput)
 }
 
-// Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` shortens the startup at the cost of peak performance. It can also contain system properties (`-Dname=value`). `-XX:SharedArchiveFile=PATH` names a class data sharing archive, which halves the work of starting a server. With Kafka 3.9.2 and 4.4.0, an `ops up` that changes the brokers creates a missing archive in the background.
+// Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` shortens the startup at the cost of peak performance. It can also contain system properties (`-Dname=value`). `-XX:SharedArchiveFile=PATH` names a class data sharing archive, which halves the work of starting a server. With Kafka 3.9.2 and 4.4.0, an update that changes the brokers creates a missing archive in the background.
 func (o ClusterKafkaOutput) JvmOptions() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterKafka) *string { return v.JvmOptions }).(pulumi.StringPtrOutput)
 }
@@ -2874,7 +2893,7 @@ func (o ClusterKafkaOutput) Port() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v ClusterKafka) *int { return v.Port }).(pulumi.IntPtrOutput)
 }
 
-// Finalizes upgrades automatically: the next `ops up` after an upgrade raises the feature levels to match the software. This cannot be undone.
+// Finalizes upgrades automatically: the next `pulumi up` after an upgrade raises the feature levels to match the software. This cannot be undone.
 func (o ClusterKafkaOutput) RaiseLevels() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v ClusterKafka) *bool { return v.RaiseLevels }).(pulumi.BoolPtrOutput)
 }
@@ -2894,7 +2913,7 @@ func (o ClusterKafkaOutput) Release() ClusterReleasePtrOutput {
 	return o.ApplyT(func(v ClusterKafka) *ClusterRelease { return v.Release }).(ClusterReleasePtrOutput)
 }
 
-// Lists the server settings whose values are stored as stack secrets. For example, set `ssl.keystore.password` with `ops secret set kafka.ssl.keystore.password`.
+// Lists the server settings whose values are stored as stack secrets. For example, set `ssl.keystore.password` as `kafka.ssl.keystore.password` in the cluster's `secrets`.
 func (o ClusterKafkaOutput) Secrets() pulumi.StringArrayOutput {
 	return o.ApplyT(func(v ClusterKafka) []string { return v.Secrets }).(pulumi.StringArrayOutput)
 }
@@ -3033,7 +3052,7 @@ func (o ClusterKafkaPtrOutput) Chroot() pulumi.StringPtrOutput {
 	}).(pulumi.StringPtrOutput)
 }
 
-// Holds additional settings for server.properties. Settings that have a dedicated key in the stack file are rejected.
+// Holds additional settings for server.properties. Settings that have their own input are rejected.
 func (o ClusterKafkaPtrOutput) Config() pulumi.StringMapOutput {
 	return o.ApplyT(func(v *ClusterKafka) map[string]string {
 		if v == nil {
@@ -3163,7 +3182,7 @@ func (o ClusterKafkaPtrOutput) HookTimeoutSeconds() pulumi.IntPtrOutput {
 	}).(pulumi.IntPtrOutput)
 }
 
-// Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` shortens the startup at the cost of peak performance. It can also contain system properties (`-Dname=value`). `-XX:SharedArchiveFile=PATH` names a class data sharing archive, which halves the work of starting a server. With Kafka 3.9.2 and 4.4.0, an `ops up` that changes the brokers creates a missing archive in the background.
+// Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` shortens the startup at the cost of peak performance. It can also contain system properties (`-Dname=value`). `-XX:SharedArchiveFile=PATH` names a class data sharing archive, which halves the work of starting a server. With Kafka 3.9.2 and 4.4.0, an update that changes the brokers creates a missing archive in the background.
 func (o ClusterKafkaPtrOutput) JvmOptions() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *ClusterKafka) *string {
 		if v == nil {
@@ -3273,7 +3292,7 @@ func (o ClusterKafkaPtrOutput) Port() pulumi.IntPtrOutput {
 	}).(pulumi.IntPtrOutput)
 }
 
-// Finalizes upgrades automatically: the next `ops up` after an upgrade raises the feature levels to match the software. This cannot be undone.
+// Finalizes upgrades automatically: the next `pulumi up` after an upgrade raises the feature levels to match the software. This cannot be undone.
 func (o ClusterKafkaPtrOutput) RaiseLevels() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *ClusterKafka) *bool {
 		if v == nil {
@@ -3313,7 +3332,7 @@ func (o ClusterKafkaPtrOutput) Release() ClusterReleasePtrOutput {
 	}).(ClusterReleasePtrOutput)
 }
 
-// Lists the server settings whose values are stored as stack secrets. For example, set `ssl.keystore.password` with `ops secret set kafka.ssl.keystore.password`.
+// Lists the server settings whose values are stored as stack secrets. For example, set `ssl.keystore.password` as `kafka.ssl.keystore.password` in the cluster's `secrets`.
 func (o ClusterKafkaPtrOutput) Secrets() pulumi.StringArrayOutput {
 	return o.ApplyT(func(v *ClusterKafka) []string {
 		if v == nil {
@@ -5187,7 +5206,7 @@ type ClusterSSH struct {
 	Jump *ClusterJump `pulumi:"jump"`
 	// The path of an OpenSSH known_hosts file, which is used to verify the machines that have no `hostKey`.
 	KnownHosts *string `pulumi:"knownHosts"`
-	// The path of a file whose first line is the passphrase of an encrypted key; alternatively, store it in the secret `sshPassphrase`. If neither is set, ops prompts for it when run in a terminal.
+	// The path of a file whose first line is the passphrase of an encrypted key; alternatively, store it in the secret `sshPassphrase`.
 	PassphraseFile *string `pulumi:"passphraseFile"`
 	// The SSH port. If omitted, a port set in the `config` file takes precedence over the default. Defaults to `22`.
 	Port *int `pulumi:"port"`
@@ -5222,7 +5241,7 @@ type ClusterSSHArgs struct {
 	Jump ClusterJumpPtrInput `pulumi:"jump"`
 	// The path of an OpenSSH known_hosts file, which is used to verify the machines that have no `hostKey`.
 	KnownHosts pulumi.StringPtrInput `pulumi:"knownHosts"`
-	// The path of a file whose first line is the passphrase of an encrypted key; alternatively, store it in the secret `sshPassphrase`. If neither is set, ops prompts for it when run in a terminal.
+	// The path of a file whose first line is the passphrase of an encrypted key; alternatively, store it in the secret `sshPassphrase`.
 	PassphraseFile pulumi.StringPtrInput `pulumi:"passphraseFile"`
 	// The SSH port. If omitted, a port set in the `config` file takes precedence over the default. Defaults to `22`.
 	Port pulumi.IntPtrInput `pulumi:"port"`
@@ -5337,7 +5356,7 @@ func (o ClusterSSHOutput) KnownHosts() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterSSH) *string { return v.KnownHosts }).(pulumi.StringPtrOutput)
 }
 
-// The path of a file whose first line is the passphrase of an encrypted key; alternatively, store it in the secret `sshPassphrase`. If neither is set, ops prompts for it when run in a terminal.
+// The path of a file whose first line is the passphrase of an encrypted key; alternatively, store it in the secret `sshPassphrase`.
 func (o ClusterSSHOutput) PassphraseFile() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterSSH) *string { return v.PassphraseFile }).(pulumi.StringPtrOutput)
 }
@@ -5436,7 +5455,7 @@ func (o ClusterSSHPtrOutput) KnownHosts() pulumi.StringPtrOutput {
 	}).(pulumi.StringPtrOutput)
 }
 
-// The path of a file whose first line is the passphrase of an encrypted key; alternatively, store it in the secret `sshPassphrase`. If neither is set, ops prompts for it when run in a terminal.
+// The path of a file whose first line is the passphrase of an encrypted key; alternatively, store it in the secret `sshPassphrase`.
 func (o ClusterSSHPtrOutput) PassphraseFile() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *ClusterSSH) *string {
 		if v == nil {
@@ -6081,7 +6100,7 @@ func (o ClusterTLSPtrOutput) Sign() pulumi.StringPtrOutput {
 type ClusterTopic struct {
 	// Holds topic-level settings, such as `retention.ms`. A setting that is not listed is reset to the brokers' default.
 	Config map[string]string `pulumi:"config"`
-	// Allows the topic and its records to be deleted when the topic is removed from the stack file. Apply it with `ops up` before you remove the topic.
+	// Allows the topic and its records to be deleted when the topic is removed from the cluster. Apply it with `pulumi up` before you remove the topic.
 	DeleteData *bool `pulumi:"deleteData"`
 	// The topic name: up to 249 letters, digits, periods, underscores and hyphens. Two names that differ only in periods and underscores are rejected.
 	Name string `pulumi:"name"`
@@ -6108,7 +6127,7 @@ type ClusterTopicInput interface {
 type ClusterTopicArgs struct {
 	// Holds topic-level settings, such as `retention.ms`. A setting that is not listed is reset to the brokers' default.
 	Config pulumi.StringMapInput `pulumi:"config"`
-	// Allows the topic and its records to be deleted when the topic is removed from the stack file. Apply it with `ops up` before you remove the topic.
+	// Allows the topic and its records to be deleted when the topic is removed from the cluster. Apply it with `pulumi up` before you remove the topic.
 	DeleteData pulumi.BoolPtrInput `pulumi:"deleteData"`
 	// The topic name: up to 249 letters, digits, periods, underscores and hyphens. Two names that differ only in periods and underscores are rejected.
 	Name pulumi.StringInput `pulumi:"name"`
@@ -6177,7 +6196,7 @@ func (o ClusterTopicOutput) Config() pulumi.StringMapOutput {
 	return o.ApplyT(func(v ClusterTopic) map[string]string { return v.Config }).(pulumi.StringMapOutput)
 }
 
-// Allows the topic and its records to be deleted when the topic is removed from the stack file. Apply it with `ops up` before you remove the topic.
+// Allows the topic and its records to be deleted when the topic is removed from the cluster. Apply it with `pulumi up` before you remove the topic.
 func (o ClusterTopicOutput) DeleteData() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v ClusterTopic) *bool { return v.DeleteData }).(pulumi.BoolPtrOutput)
 }
@@ -6616,7 +6635,7 @@ type ClusterZooKeeper struct {
 	Adopt *bool `pulumi:"adopt"`
 	// The port that clients connect to. Defaults to `2181`.
 	ClientPort *int `pulumi:"clientPort"`
-	// Holds additional settings for zookeeper.properties. Settings that have a dedicated key in the stack file are rejected.
+	// Holds additional settings for zookeeper.properties. Settings that have their own input are rejected.
 	Config map[string]string `pulumi:"config"`
 	// The directory for configuration files. Defaults to `/etc/weir/zookeeper`.
 	ConfigDir *string `pulumi:"configDir"`
@@ -6661,7 +6680,7 @@ type ClusterZooKeeperArgs struct {
 	Adopt pulumi.BoolPtrInput `pulumi:"adopt"`
 	// The port that clients connect to. Defaults to `2181`.
 	ClientPort pulumi.IntPtrInput `pulumi:"clientPort"`
-	// Holds additional settings for zookeeper.properties. Settings that have a dedicated key in the stack file are rejected.
+	// Holds additional settings for zookeeper.properties. Settings that have their own input are rejected.
 	Config pulumi.StringMapInput `pulumi:"config"`
 	// The directory for configuration files. Defaults to `/etc/weir/zookeeper`.
 	ConfigDir pulumi.StringPtrInput `pulumi:"configDir"`
@@ -6777,7 +6796,7 @@ func (o ClusterZooKeeperOutput) ClientPort() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v ClusterZooKeeper) *int { return v.ClientPort }).(pulumi.IntPtrOutput)
 }
 
-// Holds additional settings for zookeeper.properties. Settings that have a dedicated key in the stack file are rejected.
+// Holds additional settings for zookeeper.properties. Settings that have their own input are rejected.
 func (o ClusterZooKeeperOutput) Config() pulumi.StringMapOutput {
 	return o.ApplyT(func(v ClusterZooKeeper) map[string]string { return v.Config }).(pulumi.StringMapOutput)
 }
@@ -6886,7 +6905,7 @@ func (o ClusterZooKeeperPtrOutput) ClientPort() pulumi.IntPtrOutput {
 	}).(pulumi.IntPtrOutput)
 }
 
-// Holds additional settings for zookeeper.properties. Settings that have a dedicated key in the stack file are rejected.
+// Holds additional settings for zookeeper.properties. Settings that have their own input are rejected.
 func (o ClusterZooKeeperPtrOutput) Config() pulumi.StringMapOutput {
 	return o.ApplyT(func(v *ClusterZooKeeper) map[string]string {
 		if v == nil {
@@ -7166,6 +7185,8 @@ type Connection struct {
 	PrivateKey *string `pulumi:"privateKey"`
 	// The path of a private key file.
 	PrivateKeyFile *string `pulumi:"privateKeyFile"`
+	// The publishedPort of the container's Machine resource. SSH then connects to that port on the loopback interface.
+	PublishedPort *int `pulumi:"publishedPort"`
 	// The path of a file that lists revoked host keys, one per line.
 	RevokedHostKeys *string `pulumi:"revokedHostKeys"`
 	// The password for sudo, if it prompts for one.
@@ -7220,6 +7241,8 @@ type ConnectionArgs struct {
 	PrivateKey pulumi.StringPtrInput `pulumi:"privateKey"`
 	// The path of a private key file.
 	PrivateKeyFile pulumi.StringPtrInput `pulumi:"privateKeyFile"`
+	// The publishedPort of the container's Machine resource. SSH then connects to that port on the loopback interface.
+	PublishedPort pulumi.IntPtrInput `pulumi:"publishedPort"`
 	// The path of a file that lists revoked host keys, one per line.
 	RevokedHostKeys pulumi.StringPtrInput `pulumi:"revokedHostKeys"`
 	// The password for sudo, if it prompts for one.
@@ -7388,6 +7411,11 @@ func (o ConnectionOutput) PrivateKey() pulumi.StringPtrOutput {
 // The path of a private key file.
 func (o ConnectionOutput) PrivateKeyFile() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v Connection) *string { return v.PrivateKeyFile }).(pulumi.StringPtrOutput)
+}
+
+// The publishedPort of the container's Machine resource. SSH then connects to that port on the loopback interface.
+func (o ConnectionOutput) PublishedPort() pulumi.IntPtrOutput {
+	return o.ApplyT(func(v Connection) *int { return v.PublishedPort }).(pulumi.IntPtrOutput)
 }
 
 // The path of a file that lists revoked host keys, one per line.
@@ -7597,6 +7625,16 @@ func (o ConnectionPtrOutput) PrivateKeyFile() pulumi.StringPtrOutput {
 		}
 		return v.PrivateKeyFile
 	}).(pulumi.StringPtrOutput)
+}
+
+// The publishedPort of the container's Machine resource. SSH then connects to that port on the loopback interface.
+func (o ConnectionPtrOutput) PublishedPort() pulumi.IntPtrOutput {
+	return o.ApplyT(func(v *Connection) *int {
+		if v == nil {
+			return nil
+		}
+		return v.PublishedPort
+	}).(pulumi.IntPtrOutput)
 }
 
 // The path of a file that lists revoked host keys, one per line.

@@ -12,7 +12,7 @@ import (
 	"weir/infra/weir/internal"
 )
 
-// Rebalance is the phase of an update that moves replicas to new brokers, as their Kafka resource allows, and cleans up after interrupted reassignments. A Cluster declares it. It follows that resource, so that the state lists a broker before it gets replicas.
+// Rebalance is the phase of an update that moves replicas to new brokers, as their Kafka resource allows, and cleans up after interrupted reassignments. It follows that resource, so that the state lists a broker before it gets replicas. Only a Cluster should create this resource.
 type Rebalance struct {
 	pulumi.CustomResourceState
 

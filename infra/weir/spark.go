@@ -12,7 +12,7 @@ import (
 	"weir/infra/weir/internal"
 )
 
-// Spark is a Spark master and the workers that run its executors. A change restarts one machine at a time, starting with the master.
+// Spark is a Spark master and the workers that run its executors. A change restarts one machine at a time, starting with the master. Prefer a Cluster, which creates this resource.
 type Spark struct {
 	pulumi.CustomResourceState
 

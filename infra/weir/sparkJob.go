@@ -12,7 +12,7 @@ import (
 	"weir/infra/weir/internal"
 )
 
-// SparkJob is a Spark application. Its driver runs on one machine as a systemd service, and its executors run on the workers.
+// SparkJob is a Spark application. Its driver runs on one machine as a systemd service, and its executors run on the workers. Prefer a Cluster, which creates this resource.
 type SparkJob struct {
 	pulumi.CustomResourceState
 

@@ -13,6 +13,16 @@ import (
 )
 
 // Topic is a Kafka topic. Deleting the resource deletes the topic and its messages only if deleteData was already set.
+//
+// ## Example Usage
+//
+// ## Import
+//
+// The ID is the topic's name. The provider must have a client's credentials.
+//
+// ```sh
+// pulumi import weir:index:Topic orders shop.orders
+// ```
 type Topic struct {
 	pulumi.CustomResourceState
 
@@ -20,17 +30,19 @@ type Topic struct {
 	Applied TopicShapePtrOutput `pulumi:"applied"`
 	// The arguments from before an unfinished change, which some machines may still reflect.
 	Before pulumi.MapArrayOutput `pulumi:"before"`
-	// The cluster's brokers. At least one is required.
+	// The cluster's brokers, with root access to their machines. If omitted, the provider's client credentials are used.
 	Brokers BrokerRefArrayOutput `pulumi:"brokers"`
 	// The ZooKeeper chroot path under which the cluster stores its metadata. Defaults to the root.
 	Chroot pulumi.StringPtrOutput `pulumi:"chroot"`
+	// The ID of the topic's cluster, if the provider's credentials manage it. The topic is never changed or deleted in another cluster.
+	ClusterId pulumi.StringPtrOutput `pulumi:"clusterId"`
 	// The topic-level config overrides. Overrides that are not listed are reset to their defaults.
 	Config pulumi.StringMapOutput `pulumi:"config"`
 	// Whether deleting the resource also deletes the topic and its messages.
 	DeleteData pulumi.BoolPtrOutput `pulumi:"deleteData"`
 	// The differences from the last applied state that a refresh found, keyed by machine name.
 	Drift DifferenceArrayMapOutput `pulumi:"drift"`
-	// The Kafka version. Defaults to 3.9.2.
+	// The Kafka version of the listed brokers. Defaults to 3.9.2.
 	KafkaVersion pulumi.StringPtrOutput `pulumi:"kafkaVersion"`
 	// Whether an existing topic with another replication factor causes a warning instead of a reassignment or an error.
 	KeepReplicationFactor pulumi.BoolPtrOutput `pulumi:"keepReplicationFactor"`
@@ -42,7 +54,7 @@ type Topic struct {
 	Partitions pulumi.IntOutput `pulumi:"partitions"`
 	// Whether the reassignment for the last change of the replication factor is unfinished.
 	Reassigning pulumi.BoolPtrOutput `pulumi:"reassigning"`
-	// The replication factor. Editing it starts a throttled reassignment. `pulumi up` rejects any other difference from the topic's.
+	// The replication factor. If brokers are listed, editing it starts a throttled reassignment. `pulumi up` rejects any other difference from the topic's.
 	ReplicationFactor pulumi.IntOutput `pulumi:"replicationFactor"`
 	// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic.
 	RequireConfirmation pulumi.BoolPtrOutput `pulumi:"requireConfirmation"`
@@ -63,9 +75,6 @@ func NewTopic(ctx *pulumi.Context,
 		return nil, errors.New("missing one or more required arguments")
 	}
 
-	if args.Brokers == nil {
-		return nil, errors.New("invalid value for required argument 'Brokers'")
-	}
 	if args.Name == nil {
 		return nil, errors.New("invalid value for required argument 'Name'")
 	}
@@ -112,7 +121,7 @@ func (TopicState) ElementType() reflect.Type {
 }
 
 type topicArgs struct {
-	// The cluster's brokers. At least one is required.
+	// The cluster's brokers, with root access to their machines. If omitted, the provider's client credentials are used.
 	Brokers []BrokerRef `pulumi:"brokers"`
 	// The ZooKeeper chroot path under which the cluster stores its metadata. Defaults to the root.
 	Chroot *string `pulumi:"chroot"`
@@ -120,7 +129,7 @@ type topicArgs struct {
 	Config map[string]string `pulumi:"config"`
 	// Whether deleting the resource also deletes the topic and its messages.
 	DeleteData *bool `pulumi:"deleteData"`
-	// The Kafka version. Defaults to 3.9.2.
+	// The Kafka version of the listed brokers. Defaults to 3.9.2.
 	KafkaVersion *string `pulumi:"kafkaVersion"`
 	// Whether an existing topic with another replication factor causes a warning instead of a reassignment or an error.
 	KeepReplicationFactor *bool `pulumi:"keepReplicationFactor"`
@@ -128,7 +137,7 @@ type topicArgs struct {
 	Name string `pulumi:"name"`
 	// The number of partitions. It can be increased but not decreased.
 	Partitions int `pulumi:"partitions"`
-	// The replication factor. Editing it starts a throttled reassignment. `pulumi up` rejects any other difference from the topic's.
+	// The replication factor. If brokers are listed, editing it starts a throttled reassignment. `pulumi up` rejects any other difference from the topic's.
 	ReplicationFactor int `pulumi:"replicationFactor"`
 	// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic.
 	RequireConfirmation *bool `pulumi:"requireConfirmation"`
@@ -140,7 +149,7 @@ type topicArgs struct {
 
 // The set of arguments for constructing a Topic resource.
 type TopicArgs struct {
-	// The cluster's brokers. At least one is required.
+	// The cluster's brokers, with root access to their machines. If omitted, the provider's client credentials are used.
 	Brokers BrokerRefArrayInput
 	// The ZooKeeper chroot path under which the cluster stores its metadata. Defaults to the root.
 	Chroot pulumi.StringPtrInput
@@ -148,7 +157,7 @@ type TopicArgs struct {
 	Config pulumi.StringMapInput
 	// Whether deleting the resource also deletes the topic and its messages.
 	DeleteData pulumi.BoolPtrInput
-	// The Kafka version. Defaults to 3.9.2.
+	// The Kafka version of the listed brokers. Defaults to 3.9.2.
 	KafkaVersion pulumi.StringPtrInput
 	// Whether an existing topic with another replication factor causes a warning instead of a reassignment or an error.
 	KeepReplicationFactor pulumi.BoolPtrInput
@@ -156,7 +165,7 @@ type TopicArgs struct {
 	Name pulumi.StringInput
 	// The number of partitions. It can be increased but not decreased.
 	Partitions pulumi.IntInput
-	// The replication factor. Editing it starts a throttled reassignment. `pulumi up` rejects any other difference from the topic's.
+	// The replication factor. If brokers are listed, editing it starts a throttled reassignment. `pulumi up` rejects any other difference from the topic's.
 	ReplicationFactor pulumi.IntInput
 	// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic.
 	RequireConfirmation pulumi.BoolPtrInput
@@ -213,7 +222,7 @@ func (o TopicOutput) Before() pulumi.MapArrayOutput {
 	return o.ApplyT(func(v *Topic) pulumi.MapArrayOutput { return v.Before }).(pulumi.MapArrayOutput)
 }
 
-// The cluster's brokers. At least one is required.
+// The cluster's brokers, with root access to their machines. If omitted, the provider's client credentials are used.
 func (o TopicOutput) Brokers() BrokerRefArrayOutput {
 	return o.ApplyT(func(v *Topic) BrokerRefArrayOutput { return v.Brokers }).(BrokerRefArrayOutput)
 }
@@ -221,6 +230,11 @@ func (o TopicOutput) Brokers() BrokerRefArrayOutput {
 // The ZooKeeper chroot path under which the cluster stores its metadata. Defaults to the root.
 func (o TopicOutput) Chroot() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Topic) pulumi.StringPtrOutput { return v.Chroot }).(pulumi.StringPtrOutput)
+}
+
+// The ID of the topic's cluster, if the provider's credentials manage it. The topic is never changed or deleted in another cluster.
+func (o TopicOutput) ClusterId() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v *Topic) pulumi.StringPtrOutput { return v.ClusterId }).(pulumi.StringPtrOutput)
 }
 
 // The topic-level config overrides. Overrides that are not listed are reset to their defaults.
@@ -238,7 +252,7 @@ func (o TopicOutput) Drift() DifferenceArrayMapOutput {
 	return o.ApplyT(func(v *Topic) DifferenceArrayMapOutput { return v.Drift }).(DifferenceArrayMapOutput)
 }
 
-// The Kafka version. Defaults to 3.9.2.
+// The Kafka version of the listed brokers. Defaults to 3.9.2.
 func (o TopicOutput) KafkaVersion() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Topic) pulumi.StringPtrOutput { return v.KafkaVersion }).(pulumi.StringPtrOutput)
 }
@@ -268,7 +282,7 @@ func (o TopicOutput) Reassigning() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *Topic) pulumi.BoolPtrOutput { return v.Reassigning }).(pulumi.BoolPtrOutput)
 }
 
-// The replication factor. Editing it starts a throttled reassignment. `pulumi up` rejects any other difference from the topic's.
+// The replication factor. If brokers are listed, editing it starts a throttled reassignment. `pulumi up` rejects any other difference from the topic's.
 func (o TopicOutput) ReplicationFactor() pulumi.IntOutput {
 	return o.ApplyT(func(v *Topic) pulumi.IntOutput { return v.ReplicationFactor }).(pulumi.IntOutput)
 }

@@ -12,7 +12,7 @@ import (
 	"weir/infra/weir/internal"
 )
 
-// User is a user of a secured cluster, with its password and ACLs. Manually added ACLs are kept until the user is removed.
+// User is a user of a secured cluster, with its password and ACLs. Manually added ACLs are kept until the user is removed. Prefer a Cluster, which creates this resource.
 type User struct {
 	pulumi.CustomResourceState
 

@@ -12,7 +12,7 @@ import (
 	"weir/infra/weir/internal"
 )
 
-// Verification is the phase that ends an update with the checks of ops verify, if the update has changed the cluster or the last checks failed. Only a Cluster should declare it.
+// Verification is the phase that ends an update with the checks of ops verify, if the update has changed the cluster or the last checks failed. Only a Cluster should create this resource.
 type Verification struct {
 	pulumi.CustomResourceState
 

@@ -12,7 +12,7 @@ import (
 	"weir/infra/weir/internal"
 )
 
-// ZooKeeper is a ZooKeeper ensemble. A change restarts one member at a time, with the leader last.
+// ZooKeeper is a ZooKeeper ensemble. A change restarts one member at a time, with the leader last. Prefer a Cluster, which creates this resource.
 type ZooKeeper struct {
 	pulumi.CustomResourceState
 

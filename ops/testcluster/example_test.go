@@ -2,12 +2,10 @@ package testcluster_test
 
 import (
 	"context"
-	"fmt"
 	"log"
 	"os"
 	"os/exec"
 
-	"weir/infra/stack"
 	"weir/ops/testcluster"
 )
 
@@ -20,7 +18,7 @@ func Example() {
 	}
 	defer cluster.Close() // the containers would outlive the process
 
-	if err := cluster.Fault(ctx, stack.Kill, cluster.Machines[1]); err != nil {
+	if err := cluster.Fault(ctx, testcluster.Kill, cluster.Machines[1]); err != nil {
 		log.Print(err)
 		return
 	}
@@ -29,11 +27,4 @@ func Example() {
 	if out, err := tests.CombinedOutput(); err != nil {
 		log.Printf("the tests failed against %s: %v\n%s", cluster.Bootstrap, err, out)
 	}
-}
-
-// Start validates the options before it creates any container.
-func ExampleStart_invalidOptions() {
-	_, err := testcluster.Start(context.Background(), testcluster.Options{Version: "4.4.0", ZooKeeper: true})
-	fmt.Println(err)
-	// Output: ZooKeeper mode is not supported by Kafka 4.4.0
 }

@@ -53,9 +53,11 @@ func (c Cluster) BootstrapExternal(l ExternalListener) (addrs []string) {
 }
 
 // ClientBootstrap returns the bootstrap addresses for a client of a secured cluster that authenticates with the given
-// method: scram, oauth or mtls. listener is the name of an external listener, in any case, or "" for the built-in one.
+// method: scram, oauth or mtls. listener is the name of an external listener, in any case, or "" for the published or built-in one.
 func (c Cluster) ClientBootstrap(listener, method string) ([]string, error) {
-	switch {
+	switch published := c.PublishedListener(); {
+	case listener == "" && published != nil && slices.Contains(published.Authentication, method):
+		return c.BootstrapExternal(*published), nil
 	case listener == "" && method == "mtls":
 		return c.BootstrapTLS(), nil
 	case listener == "":
@@ -77,4 +79,24 @@ func (c Cluster) ClientBootstrap(listener, method string) ([]string, error) {
 		return nil, hint.Wrap(cause, "omit --listener, or declare a listener that accepts %s and run `ops up` (docs/listeners.md)", method)
 	}
 	return nil, hint.Wrap(cause, "use --listener %s, or omit the flag for clients in the cluster's network", strings.Join(suitable, " or "))
+}
+
+// Published reports whether this host reaches the cluster's containers only through published ports.
+func (c Cluster) Published() bool {
+	return slices.ContainsFunc(c.Machines, func(m Machine) bool { return m.Host.PublishedPort != 0 })
+}
+
+// PublishedListener returns the external listener that the containers publish on this host, or nil.
+func (c Cluster) PublishedListener() *ExternalListener {
+	if c.Kafka == nil {
+		return nil
+	}
+	for _, l := range c.Kafka.ExternalListeners {
+		if slices.ContainsFunc(c.Machines, func(m Machine) bool {
+			return m.Host.PublishedPort != 0 && l.Advertised[m.Name] == fmt.Sprintf("127.0.0.1:%d", m.Host.PublishedPort+1)
+		}) {
+			return &l
+		}
+	}
+	return nil
 }

@@ -101,6 +101,9 @@ func (s Spec) optional() (lines []string) {
 	if _, given := s.Config[fetchBackoffKey]; !given && s.Phase() != InZooKeeper {
 		lines = append(lines, fetchBackoffKey+"="+fetchBackoff)
 	}
+	for _, line := range s.smallClusterSettings() {
+		lines = append(lines, line.key+"="+line.value)
+	}
 	return append(lines, adminapi.ReplicationRates...) // see [DeclaredThrottles]
 }
 

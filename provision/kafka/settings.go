@@ -18,7 +18,7 @@ func (s Spec) serverProperties(n Node) properties.File {
 	file := properties.File{s.section(fileHeader+"\nThe article's settings, in the names of Kafka "+s.Version+".", s.articleSettings(n))}
 	if !s.Plain {
 		file = append(file,
-			s.section("What a cluster needs today: copies, and no loss of what was acknowledged.", s.durability()),
+			s.section("What a cluster needs today: copies, and no loss of what was acknowledged.", append(s.durability(), s.smallClusterSettings()...)),
 			s.section("How long data is kept, said rather than implied.", retention()),
 			s.section("How a broker stops, starts and is missed.", liveness()))
 	}

@@ -86,6 +86,8 @@ func (s Spec) MovedTieredStorage(previous Spec) (keys []string) {
 }
 
 // metadataClientPrefix returns the prefix of the settings for the Kafka clients of the default remote log metadata manager.
-func (s Spec) metadataClientPrefix() string {
-	return cmp.Or(s.Config[metadataManager+"impl.prefix"], "rlmm.config.") + "remote.log.metadata.common.client."
+func (s Spec) metadataClientPrefix() string { return s.metadataManagerPrefix() + "common.client." }
+
+func (s Spec) metadataManagerPrefix() string {
+	return cmp.Or(s.Config[metadataManager+"impl.prefix"], "rlmm.config.") + "remote.log.metadata."
 }

@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -84,16 +85,16 @@ func IsGateway(own net.Addr, ip netip.Addr) bool {
 	return err == nil && network.Contains(ip) && network.Masked().Addr().Next() == network.Addr()
 }
 
-// Direct returns a dialer that refuses to dial containers whose network does not exist on this host, and
-// otherwise delegates to d. If networks is nil, net.InterfaceAddrs is used.
+// Direct returns a dialer that refuses to dial containers whose network does not exist on this host, except at
+// their published SSH port, and otherwise delegates to d. If networks is nil, net.InterfaceAddrs is used.
 func Direct(d Dialer, networks Networks, hosts ...Host) Dialer {
 	if networks == nil {
 		networks = net.InterfaceAddrs
 	}
-	containers := map[string]bool{}
+	containers := map[string]Host{}
 	for _, h := range hosts {
 		if h.Container {
-			containers[h.Address] = true
+			containers[h.Address] = h
 		}
 	}
 	return directDialer{d, networks, containers}
@@ -102,19 +103,40 @@ func Direct(d Dialer, networks Networks, hosts ...Host) Dialer {
 type directDialer struct {
 	Dialer
 	networks   Networks
-	containers map[string]bool
+	containers map[string]Host
 }
 
 func (d directDialer) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
-	if host, _, err := net.SplitHostPort(address); err == nil && d.containers[host] {
+	host, _, _ := net.SplitHostPort(address) // the dialer reports an invalid address
+	h, isContainer := d.containers[host]
+	if !isContainer {
+		return d.Dialer.DialContext(ctx, network, address)
+	}
+	if h.PublishedPort == 0 {
 		if err := d.networks.reach(host); err != nil {
 			return nil, err
 		}
-		if known, ok := d.Dialer.(presentDialer); ok {
-			if state := known.state(ctx, host); state != "" {
-				return nil, &NoContainerError{state}
-			}
+	}
+	if known, ok := d.Dialer.(presentDialer); ok {
+		if state := known.state(ctx, host); state != "" {
+			return nil, &NoContainerError{state}
 		}
 	}
-	return d.Dialer.DialContext(ctx, network, address)
+	switch {
+	case h.PublishedPort == 0:
+		return d.Dialer.DialContext(ctx, network, address)
+	case address == h.hostport():
+		return d.Dialer.DialContext(ctx, network, h.published().hostport())
+	}
+	return nil, errNotPublished
+}
+
+var errNotPublished = errors.New("the container does not publish that port")
+
+// published returns the host as an SSH client on this host reaches it.
+func (h Host) published() Host {
+	if h.PublishedPort != 0 {
+		h.HostKeyAlias, h.Address, h.Port = cmp.Or(h.HostKeyAlias, h.Address), "127.0.0.1", h.PublishedPort
+	}
+	return h
 }

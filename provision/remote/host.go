@@ -66,8 +66,11 @@ type Host struct {
 	SudoPassword string `json:"sudoPassword,omitempty"`
 
 	// Container is true if the machine is a container created by the local container engine. It is dialed only
-	// if its network exists on this host.
+	// if its network exists on this host, or it has a PublishedPort.
 	Container bool `json:"container,omitempty"`
+	// PublishedPort, if set, is the port on this host's loopback interface that leads to a container's sshd. All of the
+	// container's other ports are then reached through tunnels.
+	PublishedPort int `json:"publishedPort,omitempty"`
 
 	// InstanceID identifies the virtual machine at Address. It changes when the machine is replaced, even if the
 	// address stays the same. It is empty if the machine is not tracked.

@@ -11,7 +11,7 @@ import (
 // if command is empty. It authenticates and verifies host keys as weir does, at every jump host too.
 // ssh prompts for secrets that are not in a file.
 func (h Host) SSHCommand(command string) string {
-	line := QuoteAll(h.sshArgs(0)...)
+	line := QuoteAll(h.published().sshArgs(0)...)
 	if command == "" {
 		return line
 	}

@@ -54,6 +54,9 @@ func (r *FallbackDialer) DialContext(ctx context.Context, network, address strin
 			break
 		}
 	}
+	if len(failed) > 1 {
+		failed = slices.DeleteFunc(failed, func(err error) bool { return errors.Is(err, errNotPublished) })
+	}
 	if slices.ContainsFunc(failed, refusedByTarget) { // the host has responded, so a longer timeout would not help
 		failed = slices.DeleteFunc(failed, timedOut)
 	}

@@ -106,12 +106,13 @@ func (f *findings) add(more findings) {
 }
 
 // sections lists all benchmarks in table order. To add rows, write a function that returns them and register it
-// here, and add its block to the document; ROWS=NAME runs only that section. The first three sections destroy their clusters before the next one
+// here, and add its block to the document; ROWS=NAME runs only that section. The first four sections destroy their clusters before the next one
 // starts, and the others share machines.
 var sections = []section{
 	{"ops", measureOps},
 	{"topics", measureTopics},
 	{"machines", measureMachines},
+	{"testcluster", measureTestCluster},
 	{"install", measureInstall},
 	{"noop", measureNoop},
 	{"roll", measureRoll},

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 
@@ -27,6 +28,13 @@ var componentConfig = map[string]string{
 func componentExample(t *testing.T, language string) string {
 	t.Helper()
 	text := fromManual(t, componentPage, language)
+	if language == "go" {
+		source, err := os.ReadFile("../../docs/examples/secured/main.go")
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, text, _ = strings.Cut(string(source), "\n") // without the comment
+	}
 	if n := strings.Count(text, "\n"); n > maxExampleLines {
 		t.Errorf("the %s example has %d lines, want at most %d", language, n, maxExampleLines)
 	}

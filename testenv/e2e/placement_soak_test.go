@@ -197,7 +197,7 @@ func (c reassignCluster) keepsStandingThrottle(t *testing.T) {
 	c.run(t, 0, "up --yes")
 	c.create(t, "throttled", 1, []int32{1})
 	c.run(t, 0, "topic reassign throttled --to 2 --yes")
-	wantAll(t, c.run(t, 0, "topic reassign --remove-throttles --yes"), "no throttles found")
+	wantAll(t, c.run(t, 0, "topic reassign --remove-throttles --yes"), "no throttles remain")
 	c.run(t, 0, "drift")
 	if got := clusterWide(t, admin)[adminapi.FollowerRate]; got != rate {
 		t.Errorf("the rate is %q, want %s", got, rate)

@@ -284,7 +284,7 @@ func (c reassignCluster) readsForeignTimestamps(t *testing.T) {
 
 func (c reassignCluster) keepsDeclaredThrottles(t *testing.T) {
 	wantAll(t, c.run(t, 0, "topic reassign slow --to 1,2 --yes"), "batch 1 of 1 complete: moved")
-	wantAll(t, c.run(t, 0, "topic reassign --remove-throttles --yes"), "no throttles found")
+	wantAll(t, c.run(t, 0, "topic reassign --remove-throttles --yes"), "no throttles remain")
 	wantAll(t, c.run(t, 0, "topic describe slow"), "matches the stack file", adminapi.LeaderReplicas+"=*", adminapi.FollowerReplicas+"=*")
 }
 
@@ -301,7 +301,7 @@ func (c reassignCluster) respectsCordons(t *testing.T) {
 	wantAll(t, c.run(t, 0, "topic reassign shared --remove-broker 4 --yes"), "warning: broker 3 is cordoned", "receipt: ")
 	c.run(t, 0, "topic alter shared --partitions 6 --yes")
 	wantNoReplicaOn(t, admin, 3, "shared")
-	wantAll(t, c.run(t, 0, "topic reassign --remove-throttles --yes"), "no throttles found")
+	wantAll(t, c.run(t, 0, "topic reassign --remove-throttles --yes"), "no throttles remain")
 	if got := cordonOf(t, admin, 3); got != "*" {
 		t.Errorf("the operator's cordon is %q, want it unchanged", got)
 	}
@@ -394,7 +394,7 @@ func (c reassignCluster) cancelsMovesToDeadBroker(t *testing.T) {
 	defer func() {
 		on(t, machine, "systemctl start weir-kafka.service")
 		eventually(t, "broker 4 is back", func() bool { live, _, _ := admin.DescribeCluster(); return len(live) == 4 })
-		wantAll(t, c.run(t, 0, "topic reassign --remove-throttles"), "no throttles found")
+		wantAll(t, c.run(t, 0, "topic reassign --remove-throttles"), "no throttles remain")
 	}()
 	wantAll(t, move.wait(t, 1), "broker 4 is down: cancelled the move of big-0")
 	wantNoReplicaOn(t, admin, 4, "big")

@@ -14,6 +14,7 @@ func TestArticle(t *testing.T) {
 func TestSmoke(t *testing.T) {
 	t.Run("Smoke_MigratesAndOperatesSecuredCluster", testSmoke_MigratesAndOperatesSecuredCluster)
 	t.Run("Smoke_SparkCountsWithCheckpointsOnHDFS", testSmoke_SparkCountsWithCheckpointsOnHDFS)
+	t.Run("NoRoute_CopyEnforcesACLs", testNoRoute_CopyEnforcesACLs)
 }
 
 // TestCluster uses the shared cluster, which runs ZooKeeper, Kafka and the demo. Every scenario gets it from
@@ -152,6 +153,13 @@ func TestComponent(t *testing.T) {
 	t.Run("Program_ConfirmsIrreversibleSteps", testProgram_ConfirmsIrreversibleSteps)
 }
 
+// TestLanguages runs the example programs with the built package and SDKs.
+func TestLanguages(t *testing.T) {
+	t.Run("Examples_PlatformAndApplication", testExamples_PlatformAndApplication)
+	t.Run("Examples_CloudWithMocks", testExamples_CloudWithMocks)
+	t.Run("Examples_Article", testExamples_Article)
+}
+
 // TestMonitoring uses a KRaft cluster with Prometheus.
 func TestMonitoring(t *testing.T) {
 	t.Run("Monitoring_AlertsFireAndResolve", testMonitoring_AlertsFireAndResolve)
@@ -176,7 +184,10 @@ func TestHDFS(t *testing.T) {
 // TestTestcluster uses the temporary clusters of package testcluster and `ops test`.
 func TestTestcluster(t *testing.T) {
 	t.Run("Testcluster_KillAndHealBroker", testTestcluster_KillAndHealBroker)
-	t.Run("OpsTest_RunsCommandWithTemporaryCluster", testOpsTest_RunsCommandWithTemporaryCluster)
+	t.Run("OpsTest_RemovesClusterAfterKill", testOpsTest_RemovesClusterAfterKill)
+	t.Run("OpsTest_RunsBesideOtherClusters", testOpsTest_RunsBesideOtherClusters)
+	t.Run("NoRoute_ExamplesNeedTheirACL", testNoRoute_ExamplesNeedTheirACL)
+	t.Run("NoRoute_StackSurvivesRestarts", testNoRoute_StackSurvivesRestarts)
 }
 
 // TestSpark uses a cluster with Kafka, HDFS and Spark.

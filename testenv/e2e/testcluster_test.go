@@ -5,18 +5,19 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/IBM/sarama"
+	"github.com/twmb/franz-go/pkg/kgo"
 
-	"weir/infra/stack"
 	"weir/ops/testcluster"
 	"weir/testenv"
 )
 
 // A Go test can start a cluster with a single call, and then kill and restore a broker to exercise its own
-// code.
+// code. Share groups work on that one broker, and their state gains replicas when the cluster grows.
 func testTestcluster_KillAndHealBroker(t *testing.T) {
 	repo, err := repository()
 	if err != nil {
@@ -46,16 +47,23 @@ func testTestcluster_KillAndHealBroker(t *testing.T) {
 		return err
 	}
 	eventually(t, "a record makes its topic", func() bool { return send() == nil })
-	if err := c.Fault(t.Context(), stack.Kill, c.Machines[0]); err != nil {
+	wantShareGroupToConsume(t, c)
+	if err := c.Fault(t.Context(), testcluster.Kill, c.Machines[0]); err != nil {
 		t.Fatal(err)
 	}
 	if send() == nil {
 		t.Error("a record was written while the only broker was dead")
 	}
-	if err := c.Fault(t.Context(), stack.Heal, c.Machines[0]); err != nil {
+	if err := c.Fault(t.Context(), testcluster.Heal, c.Machines[0]); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "a record is written after the broker is back", func() bool { return send() == nil })
+
+	project, network := guest{c.Dir, append([]string{"env"}, c.Environment()...)}, strings.TrimSuffix(c.Bootstrap, "11:9092")
+	project.edit(t, "Pulumi."+c.Name+".yaml", "    kafka:\n", "      - {name: kafka-2, address: "+network+"12, container: true}\n"+
+		"      - {name: kafka-3, address: "+network+"13, container: true}\n    kafka:\n")
+	project.must(t, 0, "ops up --yes --no-verify")
+	wantAll(t, project.must(t, 0, "ops topic describe __share_group_state"), "replication factor 3", "min.insync.replicas=2")
 }
 
 // wantGone checks that a cluster's directory and containers have been removed.
@@ -71,22 +79,45 @@ func wantGone(t *testing.T, c *testcluster.Cluster) {
 	}
 }
 
-// `ops test` passes the cluster to an arbitrary command through environment variables, and removes the cluster
-// however the command exits. If ops itself is killed, the next `ops test` cleans up.
-func testOpsTest_RunsCommandWithTemporaryCluster(t *testing.T) {
-	p := newTestProject(t)
-	killed := p.command(t.Context(), "test", "--", "sh", "-c", `echo "$WEIR_ROOT" >where; kill -KILL $PPID`)
-	if err := killed.Run(); err == nil {
-		t.Fatal("it was not killed")
-	}
-	left, err := os.ReadFile(filepath.Join(p.dir, "where"))
+func wantShareGroupToConsume(t *testing.T, c *testcluster.Cluster) {
+	client, err := kgo.NewClient(kgo.SeedBrokers(c.Bootstrap), kgo.ShareGroup("workers"), kgo.ConsumeTopics("made-by-its-first-record"), kgo.DefaultProduceTopic("made-by-its-first-record"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	const command = `grep "$KAFKA_BOOTSTRAP_SERVERS" "$KAFKA_CLIENT_PROPERTIES" && echo "$WEIR_ROOT" && "$0" topic create made --yes && "$0" topic list && exit 7`
-	output := p.mustOps(t, 7, "test", "--", "sh", "-c", command, filepath.Join(p.dir, "bin", "ops")).stdout
-	wantAll(t, output, "bootstrap.servers=172.30.2", "made", strings.TrimSpace(string(left)))
-	if _, err := os.Stat(strings.TrimSpace(string(left))); err == nil {
-		t.Errorf("%s is left", left)
+	defer client.Close()
+	eventually(t, "a share group receives a record", func() bool {
+		client.Produce(t.Context(), kgo.StringRecord("job"), nil) // the group starts at the end of the log
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		return client.PollFetches(ctx).NumRecords() > 0
+	})
+}
+
+func testOpsTest_RemovesClusterAfterKill(t *testing.T) {
+	cmd := newTestProject(t).command(t.Context(), "test", "--", "sh", "-c", `printf %s "$WEIR_ROOT"; kill -KILL 0`)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // the command kills its whole process group
+	dir, err := cmd.Output()
+	if err == nil || len(dir) == 0 {
+		t.Fatalf("got %q and error %v, want a directory and a kill", dir, err)
 	}
+	c := &testcluster.Cluster{Name: filepath.Base(string(dir)), Dir: string(dir), Machines: []string{"kafka-1"}}
+	eventuallyWithin(t, time.Minute, "the cluster is removed", func() bool { _, err := os.Stat(c.Dir); return err != nil })
+	wantGone(t, c)
+}
+
+// The inner run loses its keeper too, so it leaves a cluster in a later slot than the one that the next run takes.
+func testOpsTest_RunsBesideOtherClusters(t *testing.T) {
+	p := newTestProject(t)
+	command(t, "docker", "network", "create", "--subnet", "172.30.200.0/24", stackName+"-unrelated")
+	defer command(t, "docker", "network", "rm", stackName+"-unrelated")
+	const script = `grep "$KAFKA_BOOTSTRAP_SERVERS" "$KAFKA_CLIENT_PROPERTIES" && bin/ops topic create outer --yes &&
+bin/ops test -- sh -c 'bin/ops topic create outer --yes && echo "inner=$PULUMI_STACK" && kill -KILL $(pgrep -P $PPID -x ops)'; exit 7`
+	output := p.mustOps(t, 7, "test", "--", "sh", "-c", script).stdout
+	wantAll(t, output, "bootstrap.servers=172.22.200.11:9092", "inner=test-2")
+	_, inner, _ := strings.Cut(strings.TrimSpace(output), "inner=")
+
+	// That setting stands for a broker which has not restarted since an earlier version installed it.
+	r := p.mustOps(t, 0, "test", "--config", "share.coordinator.state.topic.replication.factor=3", "--", "bin/ops", "doctor", "--slow", busyHost)
+	wantAll(t, r.all(), "removed cluster "+inner, "share groups do not work")
+	wantGone(t, &testcluster.Cluster{Name: inner, Machines: []string{"kafka-1"}})
 }

@@ -48,5 +48,5 @@ for system; do
     done
     rm -rf "${work:?}/$name"
 done
-(cd "$out" && sha256sum weir[-_]*.* | sort -k 2 >SHA256SUMS)
+(cd "$out" && sha256sum -- *weir[-_]*.* | sort -k 2 >SHA256SUMS)
 echo "$out/SHA256SUMS"

@@ -1,9 +1,8 @@
-// Command sdkgen generates a provider's Go SDK (the typed resources in infra/weir) from its schema. It is
-// equivalent to `pulumi package gen-sdk`, but does not need the language host that ships only with a full
-// Pulumi installation. It also writes the schema's checksum next to the generated files so that a test can
-// detect when they are stale.
+// Command sdkgen generates a provider's SDK from its schema. It is equivalent to `pulumi package gen-sdk`, but does not need
+// the language hosts that ship only with a full Pulumi installation. For Go, it also writes the schema's checksum, so that a
+// test can detect when the committed files in infra/weir are stale.
 //
-//	sdkgen DIRECTORY < schema.json
+//	sdkgen go|nodejs|python DIRECTORY < schema.json
 package main
 
 import (
@@ -13,26 +12,29 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 
 	gogen "github.com/pulumi/pulumi/pkg/v3/codegen/go"
+	"github.com/pulumi/pulumi/pkg/v3/codegen/nodejs"
+	"github.com/pulumi/pulumi/pkg/v3/codegen/python"
 	"github.com/pulumi/pulumi/pkg/v3/codegen/schema"
 )
 
 func main() {
-	if len(os.Args) != 2 {
-		fmt.Fprintln(os.Stderr, "usage: sdkgen DIRECTORY < schema.json")
+	if len(os.Args) != 3 {
+		fmt.Fprintln(os.Stderr, "usage: sdkgen go|nodejs|python DIRECTORY < schema.json")
 		os.Exit(2)
 	}
-	if err := generate(os.Args[1]); err != nil {
+	if err := generate(os.Args[1], os.Args[2]); err != nil {
 		fmt.Fprintln(os.Stderr, "sdkgen:", err)
 		os.Exit(1)
 	}
 }
 
 // alone is a stub schema.Loader. It is never called because the schema references no other packages.
-type alone struct{ schema.Loader }
+type alone struct{ schema.ReferenceLoader }
 
-func generate(dir string) error {
+func generate(language, dir string) error {
 	text, err := io.ReadAll(os.Stdin)
 	if err != nil {
 		return fmt.Errorf("schema: %w", err)
@@ -45,17 +47,12 @@ func generate(dir string) error {
 	if err != nil {
 		return fmt.Errorf("schema: %w", err)
 	}
-	files, err := gogen.GeneratePackage("sdkgen", pkg, nil)
+	files, err := render(language, pkg, text)
 	if err != nil {
 		return err
 	}
 	for name, content := range files {
-		// The generator prefixes every path with the package name.
-		rel, err := filepath.Rel(spec.Name, name)
-		if err != nil || !filepath.IsLocal(rel) {
-			continue
-		}
-		path := filepath.Join(dir, rel)
+		path := filepath.Join(dir, name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 			return err
 		}
@@ -63,6 +60,26 @@ func generate(dir string) error {
 			return err
 		}
 	}
-	sum := fmt.Sprintf("%x  schema.json\n", sha256.Sum256(text)) // sha256sum format
-	return os.WriteFile(filepath.Join(dir, "schema.sha256"), []byte(sum), 0o644)
+	return nil
+}
+
+// render returns the SDK's files by their relative paths.
+func render(language string, pkg *schema.Package, source []byte) (map[string][]byte, error) {
+	const tool = "sdkgen"
+	switch language {
+	case "nodejs":
+		return nodejs.GeneratePackage(tool, pkg, nil, nil, false, alone{})
+	case "python":
+		return python.GeneratePackage(tool, pkg, nil, alone{})
+	case "go":
+		generated, err := gogen.GeneratePackage(tool, pkg, nil)
+		files := map[string][]byte{"schema.sha256": fmt.Appendf(nil, "%x  schema.json\n", sha256.Sum256(source))} // sha256sum format
+		for name, content := range generated {
+			if name, inPackage := strings.CutPrefix(name, pkg.Name+"/"); inPackage && filepath.Dir(name) != "config" { // its getters would need another module
+				files[name] = content
+			}
+		}
+		return files, err
+	}
+	return nil, fmt.Errorf("unknown language %q", language)
 }

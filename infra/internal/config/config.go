@@ -200,6 +200,10 @@ type Containers struct {
 	Subnet string `yaml:"subnet"`
 	// Memory is the memory limit of each container. 0 means no limit. Defaults to `0`.
 	Memory Bytes `yaml:"memory"`
+	// BasePort publishes ports on 127.0.0.1, for [engines without a route](../testing.md#docker-engines) to the containers. The
+	// container with the Nth address of the subnet gets `basePort` + 2N for SSH, and the next port for an external listener on port 9192,
+	// which needs no `advertised`. Optional.
+	BasePort int `yaml:"basePort" json:",omitempty"`
 }
 
 // Java controls the installation of a Java runtime on machines that do not have one.

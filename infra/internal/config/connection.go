@@ -28,7 +28,7 @@ func (c Config) KeysDir(root string) string { return filepath.Join(root, WorkDir
 func (c Config) Host(root string, m Machine) remote.Host {
 	if m.Container {
 		return remote.Host{
-			Name: m.Name, Address: m.Address, User: DefaultSSHUser, Port: DefaultSSHPort, Container: true,
+			Name: m.Name, Address: m.Address, User: DefaultSSHUser, Port: DefaultSSHPort, Container: true, PublishedPort: c.Containers.PublishedPort(m.Address),
 			PrivateKeyFile: filepath.Join(c.KeysDir(root), clientKeyFile),
 			KnownHosts:     filepath.Join(c.KeysDir(root), knownHostsFile),
 		}

@@ -50,7 +50,7 @@ func (c Config) KafkaSpec() kafka.Spec {
 		spec.Overrides = append(spec.Overrides, override)
 	}
 	for _, l := range k.ExternalListeners {
-		spec.ExternalListeners = append(spec.ExternalListeners, kafka.ExternalListener(l))
+		spec.ExternalListeners = append(spec.ExternalListeners, kafka.ExternalListener(c.withPublishedAddresses(l)))
 	}
 	for _, name := range k.Secrets {
 		if spec.Secrets == nil {

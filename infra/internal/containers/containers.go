@@ -119,3 +119,9 @@ func heal(ctx context.Context, m testenv.Machine, status testenv.Status) error {
 	}
 	return m.Heal(ctx)
 }
+
+// Engine describes the networks of the container engine.
+type Engine = testenv.Engine
+
+// DescribeEngine returns an error if the engine is unreachable or cannot run machines.
+func DescribeEngine(ctx context.Context) (Engine, error) { return testenv.DescribeEngine(ctx) }

@@ -91,6 +91,9 @@ func resources(d *declare.Declaration) *Resources {
 	if d.Cluster.Kafka.Closed() {
 		addresses = d.Cluster.BootstrapPasswords()
 	}
+	if l := d.Cluster.PublishedListener(); l != nil {
+		addresses = d.Cluster.BootstrapExternal(*l)
+	}
 	r.Brokers, r.Authority = d.BrokerRefs(), d.Brokers.Trust
 	r.Bootstrap = d.Brokers.URN().ApplyT(func(pulumi.URN) []string { return addresses }).(pulumi.StringArrayOutput)
 	return r

@@ -23,7 +23,7 @@ var classes = map[string][]string{
 		"Backup: interval", "Monitoring: interval watchdog alerts", "Topic: needsAllReplicas", "Job: interval cores memory driverMemory",
 	},
 	"data": {
-		"Config: name requireConfirmation verify", "Machine: container replaces", "Containers: subnet memory", "OS: skipChecks", "ZooKeeper: dataDir plain adopt",
+		"Config: name requireConfirmation verify", "Machine: container replaces", "Containers: subnet memory basePort", "OS: skipChecks", "ZooKeeper: dataDir plain adopt",
 		"Kafka: mode chroot dataDir dataDirs controllerDataDir plain adopt", "Override: dataDirs", "HDFS: nameNode dataDirs", "Spark: checkpointDir",
 		"Mirror: groups", "Backup: keep machine", "Monitoring: prometheus retention", "Topic: name", "Job: machine",
 	},

@@ -3,10 +3,10 @@ package app
 import (
 	"context"
 
-	"weir/ops/internal/clientconfig"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
+	"weir/provision/kafka/client/clientconfig"
 	"weir/provision/remote"
 )
 

@@ -93,6 +93,9 @@ func chooseSubnet(a *app.App, p drive.Project, name string, d *Draft) error {
 		}
 		a.Console.Note(fmt.Sprintf("%s; using subnet %s for the containers instead", why, d.Subnet))
 	}
+	if err == nil {
+		d.basePort, err = r.BasePort(d.Subnet, d.Containers)
+	}
 	return err
 }
 
@@ -174,7 +177,7 @@ func IsGenerated(p drive.Project, name string) bool {
 	}
 	existing, err := app.ParseConfig(p, name, text)
 	return err == nil && slices.ContainsFunc(subnet.Choices(d.subnet()), func(subnet netip.Prefix) bool {
-		d.Subnet = subnet
+		d.Subnet, d.basePort = subnet, existing.Containers.BasePort
 		return slices.ContainsFunc([]bool{false, true}, func(closed bool) bool {
 			d.LocalWebPage = closed
 			generated, err1 := d.YAML(name)

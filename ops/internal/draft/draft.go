@@ -13,6 +13,7 @@ import (
 	"gopkg.in/yaml.v3"
 
 	"weir/infra/stack"
+	"weir/ops/internal/subnet"
 	"weir/provision/kafka"
 )
 
@@ -38,6 +39,8 @@ type Draft struct {
 	LocalWebPage bool
 	// requireConfirmation and verify set the keys of those names.
 	requireConfirmation, verify bool
+	// basePort is the value of containers.basePort.
+	basePort int
 	// diskReserve is the value of kafka.diskReserve in a new cluster, or "" to omit it.
 	diskReserve string
 
@@ -67,21 +70,14 @@ func (d Draft) name(of string) string {
 	return d.Recovered.Name
 }
 
-// firstContainer is the last octet of the first container's address. Lower addresses are reserved for the host.
-const firstContainer = 11
-
 // subnet returns the container subnet.
 func (d Draft) subnet() netip.Prefix { return cmp.Or(d.Subnet, localSubnet) }
 
 // YAML returns the contents of the stack file.
 func (d Draft) YAML(name string) ([]byte, error) {
-	machines, subnet := d.Machines, d.subnet()
+	machines := d.Machines
 	for i := range d.Containers {
-		address := subnet.Addr().As4()
-		address[3] = byte(firstContainer + i)
-		machines = append(machines, stack.Machine{
-			Name: fmt.Sprintf("weir-%d", i+1), Address: netip.AddrFrom4(address).String(), Container: true,
-		})
+		machines = append(machines, stack.Machine{Name: fmt.Sprintf("weir-%d", i+1), Address: subnet.Address(d.subnet(), i), Container: true})
 	}
 	sections, err := d.sections()
 	if err != nil {
@@ -97,7 +93,8 @@ func (d Draft) YAML(name string) ([]byte, error) {
 	var b bytes.Buffer
 	err = draftTemplate.Execute(&b, map[string]any{
 		"Stack": name, "Name": d.name(name), "Machines": machines, "SSH": d.SSH, "Own": d.Containers == 0, "There": existing, "Sections": sections, "Verify": d.verify, "RequireConfirmation": d.requireConfirmation,
-		"DiskReserve": d.diskReserve, "Article": d.Article, "KRaft": d.KRaft, "Presets": d.presets(names, existing), "Controllers": controllers(names), "Demo": !existing && (d.Demo || d.Article || d.Containers > 0 && !d.NoDemo), "Subnet": subnetKey(subnet),
+		"DiskReserve": d.diskReserve, "Article": d.Article, "KRaft": d.KRaft, "Presets": d.presets(names, existing), "Controllers": controllers(names), "Demo": !existing && (d.Demo || d.Article || d.Containers > 0 && !d.NoDemo),
+		"Containers": d.containers(), "Published": d.basePort != 0,
 		"Page": d.Containers > 0 && !d.LocalWebPage, "First": machines[0].Name, "Second": machines[min(1, len(machines)-1)].Name, "Third": machines[min(2, len(machines)-1)].Name,
 	})
 	return b.Bytes(), err
@@ -119,18 +116,22 @@ func controllers(names []string) string {
 	return strings.Join(all, ", ")
 }
 
-// subnetKey returns the subnet value for the stack file, or "" if it is the default.
-func subnetKey(subnet netip.Prefix) string {
-	if subnet == localSubnet {
-		return ""
+// containers returns the entries of that section, without defaults.
+func (d Draft) containers() string {
+	var all []string
+	if d.subnet() != localSubnet {
+		all = append(all, "subnet: "+d.subnet().String())
 	}
-	return subnet.String()
+	if d.basePort != 0 {
+		all = append(all, fmt.Sprint("basePort: ", d.basePort))
+	}
+	return strings.Join(all, ", ")
 }
 
 // ReachYAML returns a stack file that contains only the machines and their SSH settings.
 func (d Draft) ReachYAML() ([]byte, error) {
 	var b bytes.Buffer
-	err := draftTemplate.ExecuteTemplate(&b, "reach", map[string]any{"Machines": d.Machines, "SSH": d.SSH, "Own": true, "Subnet": "", "Name": ""})
+	err := draftTemplate.ExecuteTemplate(&b, "reach", map[string]any{"Machines": d.Machines, "SSH": d.SSH, "Own": true, "Containers": "", "Name": ""})
 	return b.Bytes(), err
 }
 
@@ -155,8 +156,8 @@ config:
 	{{- if .Rack}}, rack: {{yaml .Rack}}{{end}}
 	{{- if .HostKey}}, hostKey: {{yaml .HostKey}}{{end -}} }
 {{- end}}
-{{- with .Subnet}}
-    containers: {subnet: {{.}}}
+{{- with .Containers}}
+    containers: {{"{"}}{{.}}{{"}"}}
 {{- end}}
 {{- if .Own}}
     ssh:
@@ -176,6 +177,12 @@ config:
 {{with .}}
       # Space on each data disk that lets ops disk free recover the cluster if all disks fill up.
       diskReserve: {{.}}
+{{- end}}
+{{- end -}}
+{{define "published" -}}
+{{if .}}
+      # This host has no route to the containers, so clients connect to ports on 127.0.0.1.
+      externalListeners: [{name: LOCAL, port: 9192, protocol: PLAINTEXT}]
 {{- end}}
 {{- end -}}
 {{define "small" -}}
@@ -239,6 +246,7 @@ log.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 3, transa
       # Clients must authenticate. Declare their ACLs under users (see docs/users.md).
       security: {}
       {{- end}}
+      {{- template "published" .Published}}
       {{- template "reserve" .DiskReserve}}
       {{- template "tuning" .Own}}
 {{else if .Own}}    zookeeper: {}
@@ -246,6 +254,7 @@ log.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 3, transa
 {{else}}    # Tuned for low memory use and fast startup. Remove jvmOptions before benchmarking.
     zookeeper: {heap: 256m, jvmOptions: "-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:SharedArchiveFile=/var/cache/weir/kafka-3.9.2.jsa"}
     kafka:
+      {{- template "published" .Published}}
       {{- template "reserve" .DiskReserve}}
       heap: 512m
       config: {{"{"}}{{template "small"}}{{"}"}}

@@ -127,6 +127,7 @@ func (a commands) diagnoseCluster(ctx context.Context, r *doctor.Report, s *opsc
 	r.CrashLoops(ctx, s, found)
 	r.Services(found, changing)
 	r.Partitions(found)
+	r.InternalTopics(ctx, s, found)
 	r.Transactions(ctx, s, found.Kafka, a.Console.Now())
 	r.Strays(ctx, s, found.Machines)
 	r.Maintenance(found.Kafka)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"weir/provision/inventory"
+	"weir/provision/kafka/client/appclient"
 	"weir/provision/remote"
 	"weir/provision/remote/timeout"
 )
@@ -24,7 +25,7 @@ func (s *Session) DialContext(ctx context.Context, network, address string) (net
 		return nil, err
 	}
 	if s.IsClient() {
-		return s.dialAsClient(ctx, network, address, host)
+		return appclient.Dialer{Identity: *s.identity}.DialContext(ctx, network, address)
 	}
 	if conn, err := s.dialTLS(ctx, network, address); conn != nil || err != nil {
 		return conn, err

@@ -97,7 +97,7 @@ func TestStandingThrottle(t *testing.T) {
 		s.must(actions)
 		s.wantConfig("", adminapi.FollowerRate, rate)
 	}
-	if out := s.stdout("topic reassign --remove-throttles --yes"); !strings.Contains(out, "no throttles found") {
+	if out := s.stdout("topic reassign --remove-throttles --yes"); !strings.Contains(out, "no throttles remain") {
 		s.fatalf("the rate counts as a leftover: %s", out)
 	}
 	s.world.SetConfig("", adminapi.FollowerRate, "")

@@ -77,7 +77,7 @@ func TestRebuild_NextRunEndsIt(t *testing.T) {
 	if settings := s.world.RebuildSettings(); !strings.Contains(strings.Join(settings, " "), adminapi.DemotionPrefix+"3-rebuild") {
 		s.fatalf("broker 3 is not demoted: %v", settings)
 	}
-	if out := s.stdout("topic reassign --remove-throttles --yes"); !strings.Contains(out, "no throttles found") {
+	if out := s.stdout("topic reassign --remove-throttles --yes"); !strings.Contains(out, "no throttles remain") {
 		s.fatalf("the rebuild's throttle counts as a leftover: %s", out)
 	}
 	s.wantUpToRepair()
@@ -89,7 +89,7 @@ func TestRebuild_SurvivesErasedLists(t *testing.T) {
 	s.must("empty:m3 wait")
 	s.killAtStart("repair --no-verify --yes")
 	s.world.SetConfig("orders", adminapi.FollowerReplicas, "")
-	if out := s.stdout("topic reassign --remove-throttles --yes"); !strings.Contains(out, "no throttles found") {
+	if out := s.stdout("topic reassign --remove-throttles --yes"); !strings.Contains(out, "no throttles remain") {
 		s.fatalf("the rebuild's rate counts as a leftover: %s", out)
 	}
 	relisted := false

@@ -2,6 +2,7 @@
 package subnet
 
 import (
+	"context"
 	"encoding/binary"
 	"encoding/hex"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"weir/infra/stack"
 	"weir/ops/internal/exit"
 	"weir/provision/message/hint"
 	"weir/provision/remote"
@@ -24,6 +26,10 @@ type Routing struct {
 	Routes []netip.Prefix
 	// Declared lists the subnets of other stacks, whose containers may not exist yet.
 	Declared []netip.Prefix
+	// Publish is true if the host has no route to containers.
+	Publish bool
+	// EngineErr is the reason why the container engine cannot be used, in which case Routes omits its networks.
+	EngineErr error
 }
 
 // alternatives are the first two octets to try if the preferred subnet is taken. The third octet is kept, so
@@ -71,7 +77,8 @@ func Local() (Routing, error) {
 	if err != nil {
 		return Routing{}, err
 	}
-	r := Routing{InterfaceAddrs: own}
+	engine, err := stack.DescribeEngine(context.Background()) // its requests have timeouts
+	r := Routing{InterfaceAddrs: own, Routes: engine.Subnets, Publish: err == nil && !engine.Routable, EngineErr: err}
 	for _, a := range own {
 		if p, err := netip.ParsePrefix(a.String()); err == nil {
 			r.Routes = append(r.Routes, p.Masked())

@@ -15,8 +15,9 @@ import (
 
 	"weir/ops/internal/app"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/tests/keeper"
+	"weir/ops/internal/tests/temporary"
 	"weir/ops/internal/ui"
-	"weir/ops/testcluster"
 )
 
 // cleanupGrace is how long the command has to clean up after it is interrupted. A second Ctrl-C still reaches
@@ -28,7 +29,8 @@ const cleanupGrace = time.Minute
 const signalDelay = 100 * time.Millisecond
 
 func (a commands) testCommand() *cobra.Command {
-	var o testcluster.Options
+	var o keeper.Options
+	var isKeeper bool
 	c := &cobra.Command{
 		Use:   "test [flags] -- COMMAND...",
 		Short: "Run a command against a temporary Kafka cluster in containers",
@@ -38,14 +40,31 @@ not the command succeeds. The exit status is that of the command.
 The command receives the connection details in environment variables. KAFKA_BOOTSTRAP_SERVERS lists
 the broker addresses, and KAFKA_CLIENT_PROPERTIES is the path of a properties file for Java clients.
 With TLS, KAFKA_CA_FILE is the path of the CA certificate. With --user, KAFKA_USER, KAFKA_PASSWORD
-and KAFKA_SASL_MECHANISM are also set. If the command calls ops, for example ops fault kill kafka-2,
-that call operates on the temporary cluster.
+and KAFKA_SASL_MECHANISM are also set, and KAFKA_CLIENTS_DIR has a directory of client files for each
+user. If the command calls ops, for example ops fault kill kafka-2, that call operates on the
+temporary cluster.
+
+With --like or --include, the cluster has the declared topics, users and ACLs. Only files are read.
+If the command fails, the denied requests are printed with the lines that would allow them.
 
 Ctrl-C interrupts the command. The cluster keeps running until the command has cleaned up.`,
 		Example: `  ops test -- go test ./...
+  ops test --like prod --user shop -- pytest
   ops test --brokers 3 -- sh -c 'ops fault kill kafka-1 && npm test'`,
-		Args: app.AtLeast(1),
+		Args: func(c *cobra.Command, args []string) error {
+			if isKeeper {
+				return nil
+			}
+			return app.AtLeast(1)(c, args)
+		},
 		RunE: func(c *cobra.Command, args []string) error {
+			if a.Offline = true; isKeeper {
+				signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // otherwise, writing to a killed caller would end this process
+				return temporary.Serve(c.Context(), a.Console.In, a.Console.Out, a.Routes)
+			}
+			if c.Flags().Changed("stack") && o.Like != a.Stack {
+				a.Console.Warn("--stack has no effect on a test cluster; to copy that stack's topics, users and ACLs, pass --like " + a.Stack)
+			}
 			o.Say = a.Console.Note
 			return a.test(c.Context(), o, args)
 		},
@@ -54,29 +73,40 @@ Ctrl-C interrupts the command. The cluster keeps running until the command has c
 	c.Flags().IntVar(&o.Brokers, "brokers", 1, "`number` of brokers")
 	c.Flags().StringVar(&o.Version, "kafka", "", "Kafka `version` (default: the latest)")
 	c.Flags().BoolVar(&o.TLS, "tls", false, "use TLS for client connections")
-	c.Flags().StringVar(&o.User, "user", "", "require SASL/SCRAM over TLS, and create a user with this `name`")
+	c.Flags().StringVar(&o.User, "user", "", "require SASL/SCRAM over TLS, and create a user with this `name`; with --like or --include, select a declared user")
+	c.Flags().StringVar(&o.Like, "like", "", "copy the Kafka version, topics, users, ACLs and client-visible settings of this `stack`, given by name or as a file")
+	c.Flags().StringArrayVar(&o.Include, "include", nil, "create the topics and users of this team `file`; can be repeated")
+	c.Flags().BoolVar(&isKeeper, keeper.Flag, false, "")
+	_ = c.Flags().MarkHidden(keeper.Flag)
 	c.Flags().StringToStringVar(&o.Config, "config", nil, "broker settings as `name=value` pairs")
 	c.Flags().BoolVar(&o.ZooKeeper, "zookeeper", false, "use ZooKeeper instead of KRaft (Kafka 3.9 and earlier)")
 	return c
 }
 
-func (a commands) test(ctx context.Context, o testcluster.Options, command []string) (err error) {
+func (a commands) test(ctx context.Context, o keeper.Options, command []string) (err error) {
 	path, err := exec.LookPath(command[0])
 	if err != nil {
 		return exit.Usage(err)
 	}
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
 	began := time.Now()
-	cluster, err := testcluster.Start(ctx, o)
+	process, cluster, err := keeper.Start(ctx, self, o, false, "--slow="+a.TimeoutFactor)
 	if err != nil {
 		return err
 	}
 	defer func() {
-		if closeErr := cluster.Close(); closeErr != nil {
+		if closeErr := process.Close(); closeErr != nil {
 			err = errors.Join(err, closeErr)
 		}
 	}()
 	a.Console.Note(fmt.Sprintf("Kafka is ready at %s after %.0f s (machines: %s)", cluster.Bootstrap, time.Since(began).Seconds(), strings.Join(cluster.Machines, ", ")))
-	return a.run(ctx, path, command, cluster.Environment())
+	if err = a.run(ctx, path, command, cluster.Environment()); err != nil && ctx.Err() == nil {
+		fmt.Fprint(a.Console.Err, process.Report(ctx, keeper.Denials))
+	}
+	return err
 }
 
 // run runs a command to completion and returns its exit code as an error. Canceling ctx interrupts the command.

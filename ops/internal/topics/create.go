@@ -17,6 +17,7 @@ import (
 	"weir/ops/internal/topics/config"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
+	"weir/provision/kafka/client/appclient"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/data/internaltopic"
 	"weir/provision/message/hint"
@@ -53,7 +54,7 @@ value is set, so that the topic accepts writes while one broker is down. To over
 				if view, err = s.View(ctx); err != nil {
 					return err
 				}
-				if brokers = knownBrokers(view); replicas == 0 && brokers < 3 {
+				if brokers = appclient.KnownBrokers(view); replicas == 0 && brokers < 3 {
 					a.Console.Warn("found only " + phrase.Count(brokers, "broker") + "; if others are down, set --replication-factor")
 				}
 			}

@@ -3,8 +3,6 @@ package topics
 import (
 	"context"
 	"fmt"
-	"maps"
-	"slices"
 	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -14,15 +12,6 @@ import (
 	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
 )
-
-// knownBrokers counts the running brokers, and the stopped brokers that hold a visible replica.
-func knownBrokers(v cluster.View) int {
-	ids := slices.Collect(maps.Keys(v.Brokers))
-	for _, p := range v.Partitions {
-		ids = append(ids, p.Replicas...)
-	}
-	return len(slices.Compact(slices.Sorted(slices.Values(ids))))
-}
 
 // createWithConfigs is the first CreateTopics version whose response has the topic's settings (KIP-525, 2.4).
 const createWithConfigs = 5

@@ -191,7 +191,7 @@ func (a commands) removeThrottles(ctx context.Context, run moveRun, k *app.Conse
 		return err
 	}
 	if len(all) == 0 {
-		run.OnResult("no throttles found")
+		run.OnResult("no throttles remain")
 		return nil
 	}
 	for _, t := range all {

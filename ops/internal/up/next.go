@@ -21,14 +21,18 @@ import (
 func (a commands) printNext(ctx context.Context, s *drive.Stack, c inventory.Cluster) {
 	out, option := &strings.Builder{}, a.StackOption()
 	defer func() { fmt.Fprint(a.Console.Out, a.ExpandCommands("\n"+out.String())) }()
-	switch brokers := c.Bootstrap(); {
+	brokers, withPassword, published := c.Bootstrap(), c.BootstrapPasswords(), c.PublishedListener()
+	if published != nil {
+		brokers, withPassword = c.BootstrapExternal(*published), c.BootstrapExternal(*published)
+	}
+	switch {
 	case len(brokers) > 0 && c.Kafka.Closed():
 		logins, err := s.Logins(ctx)
 		files := clientFiles(c, option, logins)
 		if err != nil {
 			files = err.Error()
 		}
-		fmt.Fprintf(out, "bootstrap servers   %s (authentication required)\n", strings.Join(c.BootstrapPasswords(), ","))
+		fmt.Fprintf(out, "bootstrap servers   %s (authentication required)\n", strings.Join(withPassword, ","))
 		fmt.Fprintf(out, "client config       %s\n", files)
 		if c.Kafka.TLS.Open {
 			fmt.Fprintf(out, "anonymous access    still enabled; move all clients to these addresses, then rerun `ops up%s`\n", option)
@@ -42,7 +46,7 @@ func (a commands) printNext(ctx context.Context, s *drive.Stack, c inventory.Clu
 	case len(brokers) > 0:
 		fmt.Fprintf(out, "bootstrap servers   %s (plaintext, unauthenticated: anyone who can connect can read and write)\n", strings.Join(brokers, ","))
 	}
-	if brokers := c.BootstrapTLS(); len(brokers) > 0 && !c.Kafka.Closed() {
+	if brokers := c.BootstrapTLS(); len(brokers) > 0 && !c.Kafka.Closed() && !c.Published() {
 		fmt.Fprintf(out, "bootstrap (TLS)     %s (CA certificate: `ops certificate%s > ca.pem`)\n", strings.Join(brokers, ","), option)
 	}
 	if c.Kafka != nil {
@@ -57,7 +61,7 @@ func (a commands) printNext(ctx context.Context, s *drive.Stack, c inventory.Clu
 	}
 	for _, j := range c.Jobs {
 		if j.Kind == stack.Popularity {
-			fmt.Fprintf(out, "popular pages       %s\n", pageOf(j, option))
+			fmt.Fprintf(out, "popular pages       %s\n", pageOf(c, j, option))
 		}
 	}
 	deployed := descriptor.Deployed{
@@ -102,8 +106,8 @@ func clientFiles(c inventory.Cluster, option string, logins map[string]stack.Log
 }
 
 // pageOf returns the URL of a calculator's web page, or the command that opens it.
-func pageOf(j inventory.Job, option string) string {
-	if j.Page != nil && j.Page.Access == stack.Public {
+func pageOf(c inventory.Cluster, j inventory.Job, option string) string {
+	if j.Page != nil && j.Page.Access == stack.Public && !c.Published() {
 		return "http://" + j.Page.Address + "/"
 	}
 	return "`ops open" + option + " --job " + j.Name + "`"

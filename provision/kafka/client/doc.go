@@ -9,6 +9,7 @@
 //     metadata response.
 //   - To do so from a command, use opsconn.Session: View for a quick read and Read for its unknown parts, Admin for changes,
 //     and Query for one broker. If IsClient is true, report a denial with adminapi.MissingPermission.
+//   - To act with an application's credentials, read them with clientconfig, and connect with appclient.
 //   - To add an admin request, write a function in adminapi. adminapi.Call sends a request that sarama does not support.
 //     Add the request to the simulator's model too.
 //   - To fetch one response of records, or offsets, use rawrequest.Fetch, rawrequest.Offsets and rawrequest.Committed.

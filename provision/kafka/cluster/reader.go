@@ -129,6 +129,9 @@ func (r Reader) setTopicSettings(v *View, results []adminapi.ConfigResult) error
 // Restrict prepares a new Admin for an application's principal; see [Reader.Restricted]. Its views have no quorum.
 func (a *Admin) Restrict() { a.restricted = true }
 
+// Restricted reports whether [Admin.Restrict] was called.
+func (a *Admin) Restricted() bool { return a.restricted }
+
 func (a *Admin) reader() Reader { return Reader{a.access, a.version, a.restricted} }
 
 // tolerates reports whether err only means that a restricted principal has no permission on the cluster.

@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
@@ -91,8 +92,10 @@ func recoverListeners(k *config.Kafka, s kafka.Spec) {
 }
 
 // listenerWarnings warns about external listeners that anyone can use, and about signing keys that can be forged in transit.
-func listenerWarnings(k *config.Kafka) (warnings problem.List) {
-	if k.Security == nil && len(k.Listeners) == 0 && len(k.ExternalListeners) > 0 {
+func listenerWarnings(c config.Config) (warnings problem.List) {
+	k := c.Kafka
+	exposed := func(l config.ExternalListener) bool { return !c.Containers.Publishes(l) }
+	if k.Security == nil && len(k.Listeners) == 0 && slices.ContainsFunc(k.ExternalListeners, exposed) {
 		warnings.Add("kafka.externalListeners", "anyone who can reach these listeners has full access; restrict them with a firewall, or secure the cluster (docs/clients.md)")
 	}
 	if k.Security != nil && k.Security.OAuth != nil && strings.HasPrefix(strings.ToLower(k.Security.OAuth.JWKSURL), "http://") {

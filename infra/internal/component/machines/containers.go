@@ -2,10 +2,13 @@ package machines
 
 import (
 	"fmt"
+	"math"
 	"net/netip"
+	"slices"
 
 	"weir/infra/internal/config"
 	"weir/infra/internal/validate"
+	"weir/provision/remote/address"
 )
 
 // Defaults and limits for containers.
@@ -53,6 +56,10 @@ func checkContainers(c *validate.Checker) {
 		if m.Container && m.Address != "" && !c.Undecodable[fmt.Sprintf("machines[%d].container", i)] {
 			checkInSubnet(c, fmt.Sprintf("machines[%d].address", i), m.Address, subnet)
 		}
+	}
+	tooHigh := func(m config.Machine) bool { return s.PublishedPort(m.Address) >= math.MaxUint16 }
+	if s.BasePort != 0 && s.BasePort < address.FirstFreePort || slices.ContainsFunc(c.Config.Machines, tooHigh) {
+		c.Add("containers.basePort", "must be at least %d, and leave two ports for each address up to the last container's, got %d", address.FirstFreePort, s.BasePort)
 	}
 }
 

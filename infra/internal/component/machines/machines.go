@@ -58,9 +58,13 @@ func declareContainers(d *declare.Declaration) error {
 		if !m.Container {
 			continue
 		}
+		var published pulumi.IntPtrInput // unset by default, so that existing stacks see no diff
+		if port := d.Config.Containers.PublishedPort(m.Address); port != 0 {
+			published = pulumi.Int(port)
+		}
 		container, err := weir.NewMachine(d.Context, d.Name(m.Name), &weir.MachineArgs{
 			Stack: pulumi.String(d.Config.Name), Machine: pulumi.String(m.Name),
-			Subnet: pulumi.String(d.Config.Containers.Subnet), Address: pulumi.String(m.Address),
+			Subnet: pulumi.String(d.Config.Containers.Subnet), Address: pulumi.String(m.Address), PublishedPort: published,
 			KeysDir: pulumi.String(d.Config.KeysDir(d.Root)), Memory: pulumi.Int(int(d.Config.Containers.Memory >> 20)),
 		}, d.Options(m.Name)...)
 		if err != nil {

@@ -47,6 +47,8 @@ type Connection struct {
 	// Whether the machine is a container managed by a Machine resource, and so may not exist yet during a
 	// preview.
 	Container *bool `pulumi:"container,optional"`
+	// The publishedPort of the container's Machine resource. SSH then connects to that port on the loopback interface.
+	PublishedPort *int `pulumi:"publishedPort,optional"`
 	// The ID of the virtual machine. A different value means that the machine was replaced, even if its address is
 	// the same. Services that still run on the old machine are stopped before they start on the new one.
 	InstanceID *string `pulumi:"instanceId,optional"`

@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
-	"strings"
 
 	"weir/ops/internal/access/acl"
 	"weir/ops/internal/access/denial"
@@ -14,7 +12,6 @@ import (
 	"weir/ops/internal/machines/logs"
 	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
-	"weir/provision/kafka/access"
 	"weir/provision/kafka/loglevel"
 	"weir/provision/message/phrase"
 	"weir/provision/remote/parallel"
@@ -102,33 +99,11 @@ func (r *Report) addDenials(all []denial.Denial, omitted int) {
 	}
 }
 
-// grants returns a users section that would allow the denied requests, with one line for each key.
+// grants returns the advice that would allow the denied requests.
 func grants(all []denial.Denial) string {
-	byUser := map[string]map[string][]string{}
-	describes := false
-	for _, d := range all {
-		key, list, ok := strings.Cut(d.Grant, ": [")
-		if !ok {
-			continue
-		}
-		if byUser[d.User] == nil {
-			byUser[d.User] = map[string][]string{}
-		}
-		byUser[d.User][key] = append(byUser[d.User][key], strings.TrimSuffix(list, "]"))
-		describes = describes || d.Operation == access.Describe && key == "acls" && d.Resource != access.Cluster
-	}
-	if len(byUser) == 0 {
+	section := denial.Grants(all)
+	if section == "" {
 		return ""
 	}
-	text := "cluster denials: a client can forge these entries, so ask each user's owner; to allow the requests, add to these lists and run `ops up`:\n    users:\n"
-	for _, user := range slices.Sorted(maps.Keys(byUser)) {
-		text += fmt.Sprintf("      %q:\n", user)
-		for _, key := range slices.Sorted(maps.Keys(byUser[user])) {
-			text += fmt.Sprintf("        %s: [%s]\n", key, strings.Join(slices.Compact(slices.Sorted(slices.Values(byUser[user][key]))), ", "))
-		}
-	}
-	if describes {
-		text += "    # Clients send Describe first. To consume or produce, they need read, groups or write, which include it.\n"
-	}
-	return text
+	return "cluster denials: a client can forge these entries, so ask each user's owner; to allow the requests, add to these lists and run `ops up`:\n" + section
 }

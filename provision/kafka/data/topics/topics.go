@@ -114,7 +114,7 @@ func (t Topic) Apply(ctx context.Context, admin *cluster.Admin, grows bool) (mod
 	if err != nil || !grows {
 		return modified, err
 	}
-	if err := rollout.Wait(ctx, timeout.Scaled(ctx, readyTimeout), func(ctx context.Context) error { return admin.TopicReady(ctx, t.Topic) }, nil); err != nil {
+	if err := rollout.Wait(ctx, timeout.Scaled(ctx, readyTimeout), func(ctx context.Context) error { return admin.TopicReady(ctx, t.Topic) }, nil); err != nil || admin.Restricted() {
 		return modified, err
 	}
 	if err := admin.SpreadLeaders(ctx, t.Name); err != nil {
@@ -131,7 +131,9 @@ func (t Topic) createOrUpdate(ctx context.Context, admin *cluster.Admin) (modifi
 	refusal := t.CheckCreate()
 	if refusal == nil {
 		err = t.run(func() error { return admin.Create(ctx, t.Topic) }, t.CreateStep())
-		if !errors.Is(err, sarama.ErrTopicAlreadyExists) {
+		if errors.Is(err, sarama.ErrTopicAuthorizationFailed) { // a client may still be allowed to change the topic
+			refusal = err
+		} else if !errors.Is(err, sarama.ErrTopicAlreadyExists) {
 			return err == nil || errors.Is(err, sarama.ErrRequestTimedOut), err // the controller continues after a timeout
 		}
 	}

@@ -1,10 +1,13 @@
 package reassign
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 
 	"weir/provision/inventory"
 	"weir/provision/kafka"
@@ -41,11 +44,28 @@ func (r Run) PlanInternal(ctx context.Context, factor int) (Document, error) {
 	}
 	factors := map[string]int{}
 	for _, p := range view.Partitions {
-		if (view.Topics[p.Topic].Internal || p.Topic == access.CertificatesTopic || p.Topic == ProbeTopic) && len(p.Replicas) < factor {
+		if (view.Topics[p.Topic].Internal || slices.Contains([]string{"__remote_log_metadata", access.CertificatesTopic, ProbeTopic}, p.Topic)) && len(p.Replicas) < factor {
 			factors[p.Topic] = factor
 		}
 	}
 	return r.planFactors(ctx, view, factors, func(m Move) bool { return len(m.To) <= len(m.From) })
+}
+
+// RaiseInternalMinISR gives Kafka's internal topics the minimum ISR that they would get if the cluster created them now.
+// Kafka stores it as a topic setting. A topic that could then lose no replica keeps its value.
+func (r Run) RaiseInternalMinISR(ctx context.Context, spec kafka.Spec) error {
+	for _, t := range []struct{ name, key string }{{"__transaction_state", "transaction.state.log.min.isr"}, {"__share_group_state", "share.coordinator.state.topic.min.isr"}} {
+		value := cmp.Or(spec.Setting(spec.Brokers[0], t.key), "2") // Kafka's default
+		want, _ := strconv.Atoi(value)
+		current, err := r.Session.Admin.Describe(ctx, t.name)
+		if err == nil && current.MinISR(want) < want && want < int(current.ReplicationFactor) {
+			err = r.Session.Admin.Change(ctx, t.name, kafka.TopicChange{Set: map[string]string{kafka.MinISRKey: value}})
+		}
+		if err != nil && !errors.Is(err, kafka.ErrNoTopic) {
+			return err
+		}
+	}
+	return nil
 }
 
 // PlanFactors plans the moves that give topics their replication factors.

@@ -1,6 +1,8 @@
 // Package clientconfig reads the connection settings from the properties file of a Java or librdkafka client.
 //
 // It ignores the settings of producers, consumers and applications. Errors and warnings never contain a password or key.
+//
+// This package is not part of weir's public API.
 package clientconfig
 
 import (
@@ -46,6 +48,9 @@ func Load(path, servers string) (Config, error) {
 	}
 	return c, err
 }
+
+// FromSettings is like [Load] for the settings of such a file.
+func FromSettings(values map[string]string) (Config, error) { return settings(values).config(".", "") }
 
 func loadFile(path, servers string) (c Config, err error) {
 	var text string

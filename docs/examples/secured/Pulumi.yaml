@@ -1,0 +1,6 @@
+name: shop
+runtime: go
+options: {refresh: always}
+plugins:
+  providers:
+    - {name: weir, path: /usr/lib/weir}

@@ -1,0 +1,5 @@
+topics:
+  - {name: shop.orders}
+users:
+  shop:
+    write: [shop.orders]

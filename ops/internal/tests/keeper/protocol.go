@@ -1,0 +1,76 @@
+// Package keeper controls the process that owns a test cluster, `ops test --keeper`. The two exchange JSON over that process's
+// standard input and output. The keeper has its own session, so it survives a kill of its caller's process group, and then
+// removes the cluster when its input ends. Testcontainers' reaper would need an image from a registry.
+//
+// Package testcluster can come from another release than ops, so fields are only ever added. This package must import only the
+// standard library, because users' tests compile it.
+package keeper
+
+import "path/filepath"
+
+// Flag is the hidden flag of ops test that starts a keeper.
+const Flag = "keeper"
+
+// Options has the fields of testcluster.Options, which documents them.
+type Options struct {
+	Brokers   int
+	Version   string
+	ZooKeeper bool
+	TLS       bool
+	User      string
+	Config    map[string]string
+	Like      string
+	Include   []string
+	Say       func(string) `json:"-"`
+}
+
+// The actions that a keeper performs once its cluster has started.
+const (
+	Fault   = "fault"
+	Logs    = "logs"
+	Denials = "denials"
+	// Close also interrupts the start.
+	Close = "close"
+)
+
+// Request is a message to a keeper. The first one has Options, and each later one an Action.
+type Request struct {
+	Options Options `json:",omitzero"`
+	// Outlives keeps the cluster if the input ends without Close.
+	Outlives               bool   `json:",omitempty"`
+	Action, Fault, Machine string `json:",omitempty"`
+}
+
+// Response is a keeper's response to a request, or a Note that precedes it.
+type Response struct {
+	Note, Error, Report string  `json:",omitempty"`
+	Cluster             Cluster `json:",omitzero"`
+}
+
+// Cluster has the fields of testcluster.Cluster.
+type Cluster struct {
+	Name, Dir, Bootstrap, Properties, Authority string
+	User, Password, Mechanism                   string
+	Passwords                                   map[string]string
+	Machines                                    []string
+	// Sources lists the files from which the cluster was copied.
+	Sources []string
+}
+
+// ClientsDir returns the directory that has a directory of client files for each user.
+func (c Cluster) ClientsDir() string { return filepath.Join(c.Dir, "clients") }
+
+// Environment returns the variables that point a command at the cluster.
+func (c Cluster) Environment() []string {
+	all := []string{
+		"KAFKA_BOOTSTRAP_SERVERS=" + c.Bootstrap, "KAFKA_CLIENT_PROPERTIES=" + c.Properties,
+		"WEIR_ROOT=" + c.Dir, "PULUMI_STACK=" + c.Name,
+	}
+	if c.Authority != "" {
+		all = append(all, "KAFKA_CA_FILE="+c.Authority)
+	}
+	if c.User != "" {
+		all = append(all, "KAFKA_USER="+c.User, "KAFKA_PASSWORD="+c.Password, "KAFKA_SASL_MECHANISM="+c.Mechanism, "KAFKA_CLIENTS_DIR="+c.ClientsDir())
+	}
+	return all
+}

@@ -1,0 +1,100 @@
+package temporary
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"weir/infra/stack"
+	"weir/ops/internal/app"
+	"weir/ops/internal/drive"
+	"weir/ops/internal/tests/keeper"
+	"weir/provision/kafka"
+	"weir/provision/message/hint"
+)
+
+// model is the declaration that a test cluster copies. It is parsed offline, so no secret is resolved and no command runs.
+type model struct {
+	stack.Config
+	// name is for messages, and files lists the paths that were read.
+	name  string
+	files []string
+	// differences holds the ways in which the copy differs, each with the topics or users that it affects.
+	differences map[string][]string
+}
+
+// readModel returns nil if the options name no file.
+func readModel(o keeper.Options) (*model, error) {
+	switch {
+	case o.Like != "" && len(o.Include) > 0:
+		return nil, errors.New("--like and --include cannot be combined, because a stack lists its own included files")
+	case o.Like != "":
+		return readStack(o.Like)
+	case len(o.Include) > 0:
+		return readTeamFiles(o.Include)
+	}
+	return nil, nil
+}
+
+// readStack accepts a stack's name, or the path of its file.
+func readStack(like string) (*model, error) {
+	file, name := like, strings.TrimPrefix(strings.TrimSuffix(filepath.Base(like), filepath.Ext(like)), "Pulumi.")
+	if ext := filepath.Ext(like); ext != ".yaml" && ext != ".yml" {
+		p, err := drive.Find(app.ProjectDir())
+		if err != nil {
+			return nil, hint.Wrap(fmt.Errorf("stack %s was not found, because this directory is in no Pulumi project", like), "pass the path of its stack file instead")
+		}
+		file, name = p.StackFile(like), like
+	}
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return nil, fmt.Errorf("cannot read stack %s: %w", name, err)
+	}
+	if _, declared, err := stack.Besides(text); !declared && err == nil {
+		return nil, hint.Wrap(fmt.Errorf("%s declares no cluster", file), "for a team's file, or one that a Cluster resource includes, use --include")
+	}
+	m := &model{name: "stack " + name, files: []string{file}}
+	if m.Config, err = stack.ParseFile(stack.Source{Stack: name, Root: filepath.Dir(file), Home: "~", Offline: true}, text); err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
+	} else if m.Kafka == nil {
+		return nil, fmt.Errorf("%s has no kafka section", file)
+	}
+	for _, included := range m.Included {
+		m.files = append(m.files, filepath.Join(filepath.Dir(file), included.Name))
+	}
+	return m, nil
+}
+
+// readTeamFiles parses the files as part of a stack that supports everything that they can declare.
+func readTeamFiles(files []string) (*model, error) {
+	const provider = "https://login.invalid"
+	host := declaration{brokers: maxBrokers, Config: stack.Config{Connect: &stack.Connect{}, Kafka: &stack.Kafka{
+		Version: kafka.Newest, Mode: string(kafka.KRaft), TLS: &stack.TLS{},
+		Security: &stack.Security{OAuth: &stack.OAuth{Issuer: provider, JWKSURL: provider + "/keys", Audience: "kafka"}},
+	}}}
+	text, err := host.file(slot{subnet: netip.MustParsePrefix("10.0.0.0/24")})
+	paths := map[string]string{}
+	for _, file := range files {
+		name, _ := stack.IncludedName(file)
+		name = cmp.Or(name, strings.TrimLeft(filepath.Clean(file), "./")) // a stack cannot include a file outside its project
+		if paths[name] = file; err == nil {
+			text, err = stack.WithInclude(text, name)
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	m := &model{name: strings.Join(files, " and "), files: files}
+	m.Config, err = stack.ParseFile(stack.Source{Stack: "test", Offline: true, ReadIncluded: func(name string) ([]byte, error) {
+		path, err := filepath.EvalSymlinks(paths[name])
+		if err != nil {
+			return nil, err
+		}
+		return stack.FilesIn(filepath.Dir(path))(filepath.Base(path))
+	}}, text)
+	return m, err
+}

@@ -1,0 +1,128 @@
+package temporary
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"weir/infra/stack"
+	"weir/ops/internal/subnet"
+	"weir/ops/internal/tests/keeper"
+	"weir/provision/kafka"
+	"weir/provision/kafka/configdef"
+	"weir/provision/kafka/listener"
+	"weir/provision/message/hint"
+)
+
+// maxBrokers is limited by the addresses reserved in one subnet, and is more than one host can run.
+const maxBrokers = 9
+
+// declaration describes a test cluster, apart from its addresses.
+type declaration struct {
+	stack.Config
+	brokers int
+	// user is the user whose credentials the tests get, and sources lists the files that were copied.
+	user    string
+	sources []string
+}
+
+// declare validates the options, and reads the files that they name.
+func declare(o keeper.Options) (d declaration, err error) {
+	model, err := readModel(o)
+	if err != nil {
+		return d, err
+	}
+	if model != nil {
+		model.suggestVersion(&o)
+	}
+	if err := complete(&o); err != nil {
+		return d, err
+	}
+	d = small(o)
+	if model != nil {
+		err = model.copyTo(&d, o)
+	} else if o.User != "" {
+		d.Users = map[string]stack.User{o.User: administrator()}
+	}
+	if d.user != "" {
+		d.Kafka.Security = &stack.Security{}
+	}
+	if d.user != "" || o.TLS {
+		d.Kafka.TLS = &stack.TLS{}
+	}
+	maps.Copy(d.Kafka.Config, o.Config)
+	return d, err
+}
+
+// complete applies defaults and validates the options.
+func complete(o *keeper.Options) error {
+	newest := kafka.Newest
+	if o.ZooKeeper {
+		newest = kafka.DefaultVersion
+	}
+	o.Brokers, o.Version = cmp.Or(o.Brokers, 1), cmp.Or(o.Version, newest)
+	if o.Brokers < 1 || o.Brokers > maxBrokers {
+		return fmt.Errorf("the number of brokers must be between 1 and %d, got %d", maxBrokers, o.Brokers)
+	}
+	if newest := kafka.NewestOf(o.Version); newest != "" {
+		o.Version = newest
+	}
+	version, known := kafka.LookUp(o.Version)
+	switch {
+	case !known:
+		return fmt.Errorf("unsupported Kafka version %s; supported versions: %s", o.Version, kafka.SupportedText())
+	case o.ZooKeeper && !version.Runs(kafka.ZooKeeper):
+		return fmt.Errorf("ZooKeeper mode is not supported by Kafka %s", o.Version)
+	case !o.ZooKeeper && !version.Runs(kafka.KRaft):
+		return hint.Wrap(fmt.Errorf("KRaft mode is not supported for Kafka %s", o.Version), "pass --zookeeper")
+	}
+	return nil
+}
+
+// small returns a cluster that starts quickly. Topics are created automatically, as is Kafka's default, and new
+// consumer groups have no initial rebalance delay.
+func small(o keeper.Options) declaration {
+	d, java := declaration{brokers: o.Brokers, user: o.User}, "-XX:+UseSerialGC -XX:TieredStopAtLevel=1"
+	if slices.Contains([]string{kafka.DefaultVersion, kafka.Newest}, o.Version) {
+		java += " -XX:SharedArchiveFile=/var/cache/weir/kafka-" + o.Version + ".jsa"
+	}
+	d.Kafka = &stack.Kafka{Version: o.Version, Mode: string(kafka.KRaft), Receipt: new(false), Heap: "384m", JVMOptions: java, Config: stack.Settings{
+		"auto.create.topics.enable": "true", "group.initial.rebalance.delay.ms": "0", "log.cleaner.dedupe.buffer.size": "4194304",
+		"offsets.topic.num.partitions": "3", "transaction.state.log.num.partitions": "3", "share.coordinator.state.topic.num.partitions": "3",
+	}}
+	maps.DeleteFunc(d.Kafka.Config, func(key, _ string) bool { return !configdef.Of(o.Version).Defines(configdef.Broker, key) })
+	if o.ZooKeeper {
+		d.Kafka.Mode, d.ZooKeeper = string(kafka.ZooKeeper), &stack.ZooKeeper{Heap: "128m", JVMOptions: java}
+	}
+	return d
+}
+
+func administrator() stack.User {
+	all, every := []string{"All"}, []string{"*"}
+	return stack.User{ACLs: []stack.ACL{{Allow: all, Topics: every}, {Allow: all, Groups: every}, {Allow: all, TransactionalIDs: every}, {Allow: all, Cluster: true}}}
+}
+
+// file returns the stack file for the cluster in a slot.
+func (d declaration) file(s slot) ([]byte, error) {
+	text := fmt.Appendf(nil, "config:\n  weir:cluster:\n    containers: {subnet: %s, basePort: %d}\n    machines:\n", s.subnet, s.basePort)
+	for i := range d.brokers {
+		text = fmt.Appendf(text, "      - {name: kafka-%d, address: %s, container: true}\n", i+1, subnet.Address(s.subnet, i))
+	}
+	if s.basePort != 0 {
+		d.Kafka = new(*d.Kafka)
+		d.Kafka.ExternalListeners = []stack.ExternalListener{{Name: "LOCAL", Port: stack.PublishedListener, Protocol: d.protocol()}}
+	}
+	sections, err := d.Sections()
+	return append(text, sections...), err
+}
+
+func (d declaration) protocol() string {
+	switch {
+	case d.Kafka.Security != nil:
+		return listener.SASLSSL
+	case d.Kafka.TLS != nil:
+		return kafka.SSL
+	}
+	return kafka.Plaintext
+}

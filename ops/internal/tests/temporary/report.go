@@ -1,0 +1,72 @@
+package temporary
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"weir/infra/stack"
+	"weir/ops/internal/access/acl"
+	"weir/ops/internal/access/denial"
+	"weir/ops/internal/machines/logs"
+	"weir/ops/internal/opsconn"
+	"weir/provision/kafka"
+	"weir/provision/remote"
+	"weir/provision/remote/parallel"
+)
+
+// logLines is the number of lines that a report shows for each broker.
+const logLines = 30
+
+// report returns the text that write produces about the cluster's machines.
+func (c *cluster) report(ctx context.Context, write func(context.Context, *strings.Builder, *opsconn.Session, []string)) (string, error) {
+	s, err := opsconn.Open(ctx, c.inventory, opsconn.Options{Container: stack.ContainerState})
+	if err != nil {
+		return "", err
+	}
+	defer s.Close()
+	var out strings.Builder
+	write(ctx, &out, s, c.Machines)
+	return out.String(), nil
+}
+
+func brokerLogs(ctx context.Context, out *strings.Builder, s *opsconn.Session, machines []string) {
+	entries, _, failed := logs.Read(ctx, s, logs.Query{Machines: machines, Lines: logLines, Units: func(string) []string { return []string{kafka.Unit} }})
+	for _, e := range entries {
+		fmt.Fprintf(out, "%s: %s\n", e.Machine, remote.Plain(e.Message))
+	}
+	for _, f := range failed {
+		fmt.Fprintf(out, "%s: the log is unavailable: %s\n", f.Machine, remote.Reason(f.Err))
+	}
+}
+
+// deniedRequests compares the denials with the declared ACLs, because a test may have left the cluster unavailable.
+func deniedRequests(ctx context.Context, out *strings.Builder, s *opsconn.Session, machines []string) {
+	if !s.Cluster.Kafka.Closed() {
+		return
+	}
+	var entries []denial.Entry
+	journals, errs := parallel.Try(machines, func(name string) (denial.Log, error) { return denial.Read(ctx, s.On(name), []string{kafka.Unit}) })
+	for i, log := range journals {
+		if entries = append(entries, log.Entries...); errs[i] != nil {
+			fmt.Fprintf(out, "%s: its denied requests are unknown: %s\n", machines[i], remote.Reason(errs[i]))
+		}
+	}
+	var bindings []acl.Binding
+	for _, u := range s.Cluster.Users {
+		for _, a := range u.ACLs {
+			bindings = append(bindings, acl.Binding{User: u.KafkaName(), ACL: a})
+		}
+	}
+	denials, omitted := denial.Summarize(entries, bindings, s.Cluster.Users)
+	for _, d := range denials {
+		reason, _, _ := strings.Cut(d.Reason, "; ") // the rest is a command for a cluster that remains
+		fmt.Fprintln(out, strings.TrimSuffix(d.String()+"; "+reason, "; "))
+	}
+	if omitted > 0 {
+		fmt.Fprintf(out, "%d more denials were omitted\n", omitted)
+	}
+	if section := denial.GrantsToProceed(denials); section != "" {
+		out.WriteString("to allow these requests, add to the user's lists:\n" + section)
+	}
+}

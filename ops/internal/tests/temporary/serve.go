@@ -1,0 +1,103 @@
+// Package temporary creates and removes the clusters of ops test and package testcluster. It runs in the process that package
+// keeper starts.
+package temporary
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"sync"
+	"time"
+
+	"weir/infra/stack"
+	"weir/ops/internal/subnet"
+	"weir/ops/internal/tests/keeper"
+	"weir/provision/message/hint"
+	"weir/provision/remote/timeout"
+)
+
+// actionTimeout bounds a fault or a report, which may have to wait for a machine that is cut off.
+const actionTimeout = time.Minute
+
+// errCallerExited is the cause of a cancellation by the end of the input.
+var errCallerExited = errors.New("the caller has exited")
+
+// Serve responds to the requests for one cluster.
+func Serve(ctx context.Context, in io.Reader, out io.Writer, routes func() (subnet.Routing, error)) error {
+	decoder, respond := json.NewDecoder(in), responder(out)
+	decoder.DisallowUnknownFields() // ignoring a newer option would start the wrong cluster
+	var first keeper.Request
+	if err := decoder.Decode(&first); err != nil {
+		return err
+	}
+	first.Options.Say = func(line string) {
+		if line != "" {
+			respond(keeper.Response{Note: line}, nil)
+		}
+	}
+	ctx, requests := receive(ctx, decoder)
+	c, err := start(ctx, first.Options, routes)
+	if respond(keeper.Response{Cluster: c.Cluster}, err); err != nil {
+		return nil
+	}
+	for ctx.Err() == nil {
+		select {
+		case r := <-requests:
+			report, err := c.perform(ctx, r)
+			respond(keeper.Response{Report: report}, err)
+		case <-ctx.Done():
+		}
+	}
+	if !first.Outlives || !errors.Is(context.Cause(ctx), errCallerExited) {
+		respond(keeper.Response{}, c.slot.remove())
+	}
+	return nil
+}
+
+// responder returns a function that is safe for concurrent use.
+func responder(out io.Writer) func(keeper.Response, error) {
+	var mu sync.Mutex
+	return func(r keeper.Response, err error) {
+		if err != nil {
+			r = keeper.Response{Error: hint.Message(err)}
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		_ = json.NewEncoder(out).Encode(r) // the input also ends if the caller has exited
+	}
+}
+
+// receive returns the requests, and a context that Close or the end of the input cancels.
+func receive(ctx context.Context, decoder *json.Decoder) (context.Context, <-chan keeper.Request) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	requests := make(chan keeper.Request, 1)
+	go func() {
+		for ctx.Err() == nil {
+			var r keeper.Request
+			if err := decoder.Decode(&r); err != nil {
+				cancel(errCallerExited)
+			} else if r.Action == keeper.Close {
+				cancel(nil)
+			} else {
+				requests <- r
+			}
+		}
+	}()
+	return ctx, requests
+}
+
+func (c *cluster) perform(ctx context.Context, r keeper.Request) (string, error) {
+	ctx, cancel := timeout.Limit(ctx, actionTimeout)
+	defer cancel()
+	switch r.Action {
+	case keeper.Fault:
+		return "", stack.Fault(ctx, c.Name, r.Machine, r.Fault)
+	case keeper.Logs:
+		return c.report(ctx, brokerLogs)
+	case keeper.Denials:
+		return c.report(ctx, deniedRequests)
+	}
+	return "", fmt.Errorf("unknown action %q", r.Action)
+}

@@ -1,0 +1,171 @@
+package e2e
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"weir/infra/stack"
+	"weir/testenv"
+)
+
+const (
+	npmInstall = `npm install --prefer-offline --ignore-scripts --no-audit --no-fund "$REPO"/dist/pulumi-weir-*.tgz`
+	// exampleStack is the stack of the examples' containers.
+	exampleStack = "e2e-examples"
+)
+
+// withPackage installs weir's package and the Pulumi CLI beside the examples.
+func withPackage(t *testing.T) guest {
+	t.Cleanup(func() {
+		if _, err := testenv.Sweep(cleanupContext(t), exampleStack); err != nil {
+			t.Error(err)
+		}
+	})
+	g := newGuest(t)
+	g.must(t, 0, `WEIR_FORMATS=tar.gz "$REPO/.ci/tools/package/package.sh" dist "linux-$(go env GOARCH)"
+tar -xzf dist/weir-*.tar.gz --strip-components 1
+sdk=$(go -C "$REPO" list -m -f '{{.Dir}}' github.com/pulumi/pulumi/sdk/v3)
+install "$(PATH=$REPO/bin:$PATH command -v pulumi)" "$sdk/python/cmd/pulumi-language-python-exec" "$REPO/testenv/e2e/testdata/languages/launch.sh" bin/
+go build -C "$REPO" -o "$PWD/bin/pulumi-language-go" ./testenv/languagehost
+for language in nodejs python; do ln bin/pulumi-language-go bin/pulumi-language-$language; done
+sed -i "s|/usr/lib/weir|$PWD/lib/weir|; s|^runtime: .*\(nodejs\|python\).*|runtime: {name: \1, options: {binary: launch.sh}}|" */Pulumi.yaml`)
+	return g
+}
+
+// inStack returns the shell in an example, with a new stack whose state is in that directory.
+func (g guest) inStack(t *testing.T, example string) guest {
+	dir := g.dir + "/" + example
+	g = g.in(example, "PULUMI_BACKEND_URL=file://"+dir, "PULUMI_HOME="+dir+"/home", "PULUMI_CONFIG_PASSPHRASE="+example,
+		"PULUMI_SKIP_UPDATE_CHECK=true", "PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION=true", "WEIR_SLOW="+busyHost)
+	g.must(t, 0, "pulumi stack init dev")
+	return g
+}
+
+// twoStacks holds root's shell in the platform's stack, and another user's shell in the application's.
+type twoStacks struct{ platform, app guest }
+
+func testExamples_PlatformAndApplication(t *testing.T) {
+	root := withPackage(t)
+	root.in("application").must(t, 0, `/usr/bin/python3 -m venv --without-pip venv
+python3 -m pip --python venv/bin/python install --quiet --no-compile -r requirements.txt mypy==1.18.2 "$REPO"/dist/pulumi_weir-*.tar.gz
+venv/bin/mypy --strict __main__.py && chown -R nobody . && chmod 700 ../platform`)
+	s := twoStacks{root.inStack(t, "platform"), root.asNobody("--clear-groups").inStack(t, "application")}
+	s.platform.must(t, 0, npmInstall+" && node_modules/.bin/tsc --noEmit")
+	s.platform.edit(t, "index.ts", `"platform"`, fmt.Sprintf("%q", exampleStack),
+		"tls: {}", fmt.Sprintf(`jvmOptions: %q, config: {"offsets.topic.num.partitions": "3"}, tls: {}`, componentJVM))
+	s.platform.must(t, 0, pulumiUp)
+	step(t, "create", s.create)
+	t.Run("change", s.change)
+	t.Run("import", s.importTopic)
+	t.Run("reconfigure", s.reconfigure)
+	t.Run("remove", s.remove)
+}
+
+// handOverLogin copies the platform's outputs to the application's config, and returns the password.
+func (s twoStacks) handOverLogin(t *testing.T) (value string) {
+	for _, key := range []string{"bootstrapServers", "caCertificate", "username", "saslMechanism", "password"} {
+		value = strings.TrimSpace(s.platform.must(t, 0, "pulumi stack output --show-secrets "+key))
+		s.app.in(".", "VALUE="+value).must(t, 0, `printf %s "$VALUE" | pulumi config set --secret weir:`+key)
+	}
+	return value
+}
+
+func (s twoStacks) wantRecords(t *testing.T) {
+	t.Helper()
+	if got := strings.Count(s.platform.must(t, 0, "ops console consumer shop.orders --from-beginning --to-end"), "order-"); got != 100 {
+		t.Fatalf("got %d records, want 100", got)
+	}
+}
+
+// refused checks that the preview of an edit fails.
+func (s twoStacks) refused(t *testing.T, from, to string, reasons ...string) {
+	t.Helper()
+	s.app.edit(t, "__main__.py", from, to)
+	defer s.app.edit(t, "__main__.py", to, from)
+	wantAll(t, s.app.must(t, pulumiFailed, "pulumi preview"), reasons...)
+}
+
+func (s twoStacks) create(t *testing.T) {
+	wantAll(t, s.app.must(t, pulumiFailed, "pulumi preview"), "set its bootstrapServers")
+	password := s.handOverLogin(t)
+	wantAll(t, s.app.must(t, pulumiFailed, "cp Pulumi.dev.yaml wrong.yaml && pulumi preview --config-file wrong.yaml --config weir:password=wrong"), "check the credentials")
+	s.refused(t, "shop.orders", "billing.orders", "missing permission: DescribeConfigs and Describe on topic billing.orders")
+	s.refused(t, "factor=3", "factor=4", "the cluster has 3 brokers")
+	s.app.edit(t, "__main__.py", "=True,", "=True, delete_data=True,")
+	wantNone(t, s.app.must(t, 0, "pulumi up --yes --diff && pulumi stack export")+s.platform.must(t, 0, "pulumi stack export"), password)
+	s.platform.must(t, 0, "seq -f order-%g 100 | ops console producer shop.orders")
+	s.platform.must(t, 0, "pulumi preview --expect-no-changes")
+}
+
+func (s twoStacks) change(t *testing.T) {
+	s.refused(t, `"604800000"`, `"1"`, "100 of", "WEIR_EXPIRE_RECORDS=shop.orders pulumi up")
+	s.refused(t, "factor=3", "factor=2", "which a client cannot change")
+	s.app.edit(t, "__main__.py", "partitions=3", "partitions=5", "604800000", "904800000")
+	s.app.must(t, 0, pulumiUp)
+	wantAll(t, s.platform.must(t, 0, "ops topic describe shop.orders"), "5 partitions", "904800000")
+}
+
+func (s twoStacks) importTopic(t *testing.T) {
+	const importAs = "pulumi import --yes --skip-preview --generate-code=false --protect=false weir:index:"
+	s.platform.must(t, 0, "ops topic create shop.legacy --partitions 2 --config cleanup.policy=compact --yes")
+	for resource, reason := range map[string]string{"Topic a shop.absent": "does not exist", "Topic b weir-verify": "missing permission", "User c shop": "docs/adopt.md"} {
+		wantAll(t, s.app.must(t, pulumiFailed, importAs+resource), reason)
+	}
+	const legacy = `weir.Topic("legacy", name="shop.legacy", partitions=2, replication_factor=3, config={"cleanup.policy": "compact"})`
+	s.app.must(t, 0, importAs+"Topic legacy shop.legacy && echo '"+legacy+"' >>__main__.py && pulumi preview --diff --expect-no-changes")
+	s.app.edit(t, "__main__.py", legacy, "")
+	wantAll(t, s.app.must(t, 0, pulumiUp), "topic shop.legacy and its records stay in the cluster")
+}
+
+// The topic has deleteData, so each replacement could delete its records.
+func (s twoStacks) reconfigure(t *testing.T) {
+	const password = "the-second-password"
+	s.platform.edit(t, "index.ts", "verify: true", `secrets: {"password.shop": "`+password+`"}`)
+	s.platform.must(t, 0, pulumiUp+" && ops user password shop --revoke-old --yes && ops user credentials shop --dir ../application/client && chown -R nobody ../application/client")
+	s.handOverLogin(t)
+	wantNone(t, s.app.must(t, 0, `pulumi config set weir:bootstrapServers "$(pulumi config get weir:bootstrapServers | cut -d, -f2)"
+pulumi config set --plaintext weir:password `+password+`
+cat client/ca.pem client/ca.pem | pulumi config set --plaintext weir:caCertificate && `+pulumiUp+" --diff && pulumi stack export"), "replace", password)
+	s.app.edit(t, "__main__.py", "import ", "import pulumi, ", "delete_data=True,", `delete_data=True, opts=pulumi.ResourceOptions(provider=weir.Provider("first", client_config="client")),`)
+	s.app.must(t, 0, pulumiUp)
+	s.wantRecords(t)
+	s.app.edit(t, "__main__.py", `"first"`, `"second"`, "provider=", "delete_before_replace=True, provider=")
+	s.app.must(t, 0, pulumiUp)
+	s.app.edit(t, "__main__.py", `"second"`, `"third"`, `"orders"`, `"renamed"`)
+	wantAll(t, s.app.must(t, 0, pulumiUp+" --refresh=false"), "keeps its records")
+	s.wantRecords(t)
+}
+
+func (s twoStacks) remove(t *testing.T) {
+	const destroy = "pulumi destroy --yes --skip-preview"
+	s.app.must(t, 0, `pulumi stack export >state.json && sed 's/"clusterId": "/&other/' state.json | pulumi stack import`)
+	for _, line := range []string{"pulumi preview", destroy} {
+		wantAll(t, s.app.must(t, pulumiFailed, line), "the topic is in cluster other")
+	}
+	s.wantRecords(t)
+	s.app.must(t, 0, "pulumi stack import <state.json && "+destroy)
+	eventually(t, "only the imported topic remains", func() bool {
+		topics := s.platform.must(t, 0, "ops topic list")
+		return strings.Contains(topics, "shop.legacy") && !strings.Contains(topics, "shop.orders")
+	})
+}
+
+// No provider runs, so nothing can contact a cloud.
+func testExamples_CloudWithMocks(t *testing.T) {
+	g := newGuest(t).in("hetzner", "AWS_EC2_METADATA_DISABLED=true")
+	g.must(t, 0, npmInstall+` && node_modules/.bin/tsc && cp "$REPO/testenv/e2e/testdata/languages/mocks.js" .`)
+	inputs := g.must(t, 0, "node mocks.js")
+	c, err := stack.Parse(stack.Source{Stack: "dev", Cluster: []byte(inputs), Offline: true})
+	if err != nil || len(c.Machines) != 3 || c.Machines[2].Address != "10.20.1.13" || c.Machines[2].HostKey == "" || len(c.Warnings()) > 0 {
+		t.Errorf("got error %v for the inputs %s, want three machines with private addresses and host keys, and no warning", err, inputs)
+	}
+}
+
+func testExamples_Article(t *testing.T) {
+	g := withPackage(t).inStack(t, "article")
+	g.edit(t, "main.go", "Verify:", fmt.Sprintf("Name: pulumi.String(%q), Verify:", exampleStack), "Heap:", fmt.Sprintf("JvmOptions: pulumi.String(%q), Heap:", quickJVM))
+	g.must(t, 0, `go mod init article && go mod edit -require weir@v0.0.0 -replace weir="$REPO" -replace github.com/charmbracelet/bubbletea="$REPO/infra/bubbletea"
+go mod tidy && pulumi up --yes`)
+	wantAll(t, g.must(t, 0, "ops verify --only zookeeper,topics,jobs -o wide"), "2 of 2 followers", "job producer", "job popularity")
+}
