@@ -22,7 +22,7 @@ import (
 
 const (
 	sshPort = 22
-	// ClientPort is the port that a machine publishes besides SSH; see Spec.PublishedPort.
+	// ClientPort is the port that a machine publishes alongsides SSH; see Spec.PublishedPort.
 	ClientPort = 9192
 )
 

@@ -21,7 +21,7 @@ func withImport(provider p.Provider) p.Provider {
 		}
 		if kind := req.Urn.Type().Name(); kind != "Topic" {
 			return p.ReadResponse{}, hint.Wrap(fmt.Errorf("a resource of type %s cannot be imported", kind),
-				"declare it instead, which adopts what weir has installed; to adopt another cluster, see docs/adopt.md")
+				"declare it instead, which adopts an installation by weir; to adopt another cluster, see docs/adopt.md")
 		}
 		if problems := kafka.ValidateTopic(kafka.Topic{Name: req.ID, Partitions: 1, ReplicationFactor: 1}, 1, kafka.Newest); len(problems) > 0 {
 			return p.ReadResponse{}, errors.New(problems[0].Message)

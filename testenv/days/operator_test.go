@@ -119,7 +119,9 @@ func (d *day) declareAsFound() {
 			next.topics[name] = declared
 		}
 	}
-	d.update(next, false, false)
+	if r := d.update(next, false, false); r.code != 0 && strings.Contains(r.output, "expires records") {
+		d.update(next, true, false) // the update also resets a manual setting, and its hint asks for consent
+	}
 }
 
 // up returns the command that applies the declaration, with or without the consent to delete records.
@@ -136,7 +138,7 @@ func (d *day) up(consent bool) string {
 }
 
 // update edits the stack file and applies it. If that fails, the operator reverts the edit.
-func (d *day) update(next declaration, consent, routine bool) {
+func (d *day) update(next declaration, consent, routine bool) result {
 	previous := d.declared
 	s := step{line: d.up(consent), routine: routine, effect: func(f facts) {
 		next.applyTo(f)
@@ -149,11 +151,14 @@ func (d *day) update(next declaration, consent, routine bool) {
 	if d.usesPulumi() {
 		d.vary(&next, &s)
 	}
-	if d.declare(next); d.perform(s).code == 0 {
+	d.declare(next)
+	r := d.perform(s)
+	if r.code == 0 {
 		clear(d.deletable)
 	} else if d.declare(previous); d.usesPulumi() { // without a preview, a part of the edit was applied
 		d.perform(d.advised(d.up(false)))
 	}
+	return r
 }
 
 func (d *day) declare(next declaration) {

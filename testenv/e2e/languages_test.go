@@ -15,7 +15,7 @@ const (
 	exampleStack = "e2e-examples"
 )
 
-// withPackage installs weir's package and the Pulumi CLI beside the examples.
+// withPackage installs weir's package and the Pulumi CLI next to the examples.
 func withPackage(t *testing.T) guest {
 	t.Cleanup(func() {
 		if _, err := testenv.Sweep(cleanupContext(t), exampleStack); err != nil {
@@ -29,7 +29,7 @@ sdk=$(go -C "$REPO" list -m -f '{{.Dir}}' github.com/pulumi/pulumi/sdk/v3)
 install "$(PATH=$REPO/bin:$PATH command -v pulumi)" "$sdk/python/cmd/pulumi-language-python-exec" "$REPO/testenv/e2e/testdata/languages/launch.sh" bin/
 go build -C "$REPO" -o "$PWD/bin/pulumi-language-go" ./testenv/languagehost
 for language in nodejs python; do ln bin/pulumi-language-go bin/pulumi-language-$language; done
-sed -i "s|/usr/lib/weir|$PWD/lib/weir|; s|^runtime: .*\(nodejs\|python\).*|runtime: {name: \1, options: {binary: launch.sh}}|" */Pulumi.yaml`)
+sed -E -i "s#/usr/lib/weir#$PWD/lib/weir#; s#^runtime: .*(nodejs|python).*#runtime: {name: \1, options: {binary: launch.sh}}#" */Pulumi.yaml`)
 	return g
 }
 
@@ -51,6 +51,7 @@ func testExamples_PlatformAndApplication(t *testing.T) {
 python3 -m pip --python venv/bin/python install --quiet --no-compile -r requirements.txt mypy==1.18.2 "$REPO"/dist/pulumi_weir-*.tar.gz
 venv/bin/mypy --strict __main__.py && chown -R nobody . && chmod 700 ../platform`)
 	s := twoStacks{root.inStack(t, "platform"), root.asNobody("--clear-groups").inStack(t, "application")}
+	wantAll(t, s.app.must(t, pulumiFailed, "pulumi preview"), "set its bootstrapServers")
 	s.platform.must(t, 0, npmInstall+" && node_modules/.bin/tsc --noEmit")
 	s.platform.edit(t, "index.ts", `"platform"`, fmt.Sprintf("%q", exampleStack),
 		"tls: {}", fmt.Sprintf(`jvmOptions: %q, config: {"offsets.topic.num.partitions": "3"}, tls: {}`, componentJVM))
@@ -87,7 +88,6 @@ func (s twoStacks) refused(t *testing.T, from, to string, reasons ...string) {
 }
 
 func (s twoStacks) create(t *testing.T) {
-	wantAll(t, s.app.must(t, pulumiFailed, "pulumi preview"), "set its bootstrapServers")
 	password := s.handOverLogin(t)
 	wantAll(t, s.app.must(t, pulumiFailed, "cp Pulumi.dev.yaml wrong.yaml && pulumi preview --config-file wrong.yaml --config weir:password=wrong"), "check the credentials")
 	s.refused(t, "shop.orders", "billing.orders", "missing permission: DescribeConfigs and Describe on topic billing.orders")

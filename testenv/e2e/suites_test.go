@@ -185,7 +185,7 @@ func TestHDFS(t *testing.T) {
 func TestTestcluster(t *testing.T) {
 	t.Run("Testcluster_KillAndHealBroker", testTestcluster_KillAndHealBroker)
 	t.Run("OpsTest_RemovesClusterAfterKill", testOpsTest_RemovesClusterAfterKill)
-	t.Run("OpsTest_RunsBesideOtherClusters", testOpsTest_RunsBesideOtherClusters)
+	t.Run("OpsTest_RunsInParallel", testOpsTest_RunsInParallel)
 	t.Run("NoRoute_ExamplesNeedTheirACL", testNoRoute_ExamplesNeedTheirACL)
 	t.Run("NoRoute_StackSurvivesRestarts", testNoRoute_StackSurvivesRestarts)
 }

@@ -63,7 +63,7 @@ func testTestcluster_KillAndHealBroker(t *testing.T) {
 	project.edit(t, "Pulumi."+c.Name+".yaml", "    kafka:\n", "      - {name: kafka-2, address: "+network+"12, container: true}\n"+
 		"      - {name: kafka-3, address: "+network+"13, container: true}\n    kafka:\n")
 	project.must(t, 0, "ops up --yes --no-verify")
-	wantAll(t, project.must(t, 0, "ops topic describe __share_group_state"), "replication factor 3", "min.insync.replicas=2")
+	wantAll(t, project.must(t, 0, "ops topic describe __share_group_state"), "3 replicas", "min.insync.replicas=2")
 }
 
 // wantGone checks that a cluster's directory and containers have been removed.
@@ -106,7 +106,7 @@ func testOpsTest_RemovesClusterAfterKill(t *testing.T) {
 }
 
 // The inner run loses its keeper too, so it leaves a cluster in a later slot than the one that the next run takes.
-func testOpsTest_RunsBesideOtherClusters(t *testing.T) {
+func testOpsTest_RunsInParallel(t *testing.T) {
 	p := newTestProject(t)
 	command(t, "docker", "network", "create", "--subnet", "172.30.200.0/24", stackName+"-unrelated")
 	defer command(t, "docker", "network", "rm", stackName+"-unrelated")
@@ -116,7 +116,7 @@ bin/ops test -- sh -c 'bin/ops topic create outer --yes && echo "inner=$PULUMI_S
 	wantAll(t, output, "bootstrap.servers=172.22.200.11:9092", "inner=test-2")
 	_, inner, _ := strings.Cut(strings.TrimSpace(output), "inner=")
 
-	// That setting stands for a broker which has not restarted since an earlier version installed it.
+	// That setting simulates a broker which has not restarted since an earlier version installed it.
 	r := p.mustOps(t, 0, "test", "--config", "share.coordinator.state.topic.replication.factor=3", "--", "bin/ops", "doctor", "--slow", busyHost)
 	wantAll(t, r.all(), "removed cluster "+inner, "share groups do not work")
 	wantGone(t, &testcluster.Cluster{Name: inner, Machines: []string{"kafka-1"}})
