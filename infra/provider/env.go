@@ -80,6 +80,8 @@ type Options struct {
 	KeepData bool
 	// SkipUnreachable skips unreachable machines with a warning during a removal, instead of failing.
 	SkipUnreachable bool
+	// SkipTrials is for a new, disposable cluster. The trials protect running services, and take a quarter of a secured broker's start.
+	SkipTrials bool
 	// Sampler measures the traffic for kafka.balanceTraffic. ops supplies it, because it shares the code with the exporter.
 	Sampler reassign.Sampler
 	consent.Consent

@@ -31,6 +31,8 @@ func withImport(provider p.Provider) p.Provider {
 		res, err := read(ctx, req)
 		if reason := textAt(res.Inputs, "unreachable"); reason != "" {
 			return p.ReadResponse{}, errors.New(reason)
+		} else if err == nil && res.ID == "" { // the engine would import the zero values that infer adds
+			return p.ReadResponse{}, fmt.Errorf("topic %s does not exist", req.ID)
 		}
 		return res, err
 	}

@@ -126,6 +126,7 @@ func open(o Options, render func(string, hint.Target) string) (p.Provider, *Env,
 	}
 	env := &Env{Store: &release.Store{Dir: dir, Sources: release.DefaultSources()}, Runs: newRuns(o), Render: render, Options: o}
 	env.Fleet = &fleet.Fleet{Pool: remote.NewPool(remote.WithDialer(env.dialer()), remote.WithPinned(o.Pinned)), Holder: runlog.Begin{}.WithCurrentProcess().Holder()}
+	env.Fleet.SkipTrials = o.SkipTrials
 	env.Runs.Machines, env.Runs.Commit = env.Fleet.Pool, sync.OnceValue(func() string { return journal.Commit(o.Project) })
 	provider, err := New(env)
 	return withTimeoutFactor(provider, max(o.TimeoutFactor, 1)), env, err

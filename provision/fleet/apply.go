@@ -188,6 +188,9 @@ func (f *Fleet) checkConnectivity(ctx context.Context, targets map[string]Target
 
 // try checks on every machine that the staged services would start.
 func (f *Fleet) try(ctx context.Context, targets map[string]Target, plans map[string]machine.Plan, change Change) error {
+	if f.SkipTrials {
+		return nil
+	}
 	return f.each(targets, func(name string, t Target) error {
 		warnings, err := machine.Try(ctx, f.Pool.On(t.Host), plans[name])
 		for _, text := range warnings {

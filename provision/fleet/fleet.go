@@ -25,6 +25,8 @@ type Fleet struct {
 	Pool remote.Machines
 	// Holder is the description of this run that others see while it holds a machine's lock.
 	Holder string
+	// SkipTrials starts services without testing their files first.
+	SkipTrials bool
 
 	mu   sync.Mutex
 	busy map[string]*sync.Mutex

@@ -67,7 +67,7 @@ venv/bin/mypy --strict __main__.py && chown -R nobody . && chmod 700 ../platform
 func (s twoStacks) handOverLogin(t *testing.T) (value string) {
 	for _, key := range []string{"bootstrapServers", "caCertificate", "username", "saslMechanism", "password"} {
 		value = strings.TrimSpace(s.platform.must(t, 0, "pulumi stack output --show-secrets "+key))
-		s.app.in(".", "VALUE="+value).must(t, 0, `printf %s "$VALUE" | pulumi config set --secret weir:`+key)
+		s.app.in(".", "VALUE="+value).must(t, 0, `printf %s "$VALUE" | pulumi config set weir:`+key+fmt.Sprintf(" --secret=%t --plaintext=%t", key == "password", key != "password"))
 	}
 	return value
 }
@@ -124,7 +124,7 @@ func (s twoStacks) reconfigure(t *testing.T) {
 	s.platform.edit(t, "index.ts", "verify: true", `secrets: {"password.shop": "`+password+`"}`)
 	s.platform.must(t, 0, pulumiUp+" && ops user password shop --revoke-old --yes && ops user credentials shop --dir ../application/client && chown -R nobody ../application/client")
 	s.handOverLogin(t)
-	wantNone(t, s.app.must(t, 0, `pulumi config set weir:bootstrapServers "$(pulumi config get weir:bootstrapServers | cut -d, -f2)"
+	wantNone(t, s.app.must(t, 0, `pulumi config set --plaintext weir:bootstrapServers "$(pulumi config get weir:bootstrapServers | cut -d, -f2)"
 pulumi config set --plaintext weir:password `+password+`
 cat client/ca.pem client/ca.pem | pulumi config set --plaintext weir:caCertificate && `+pulumiUp+" --diff && pulumi stack export"), "replace", password)
 	s.app.edit(t, "__main__.py", "import ", "import pulumi, ", "delete_data=True,", `delete_data=True, opts=pulumi.ResourceOptions(provider=weir.Provider("first", client_config="client")),`)

@@ -304,5 +304,5 @@ func (p Project) keys() engine.Keys { return engine.Keys{File: p.PassphraseFile(
 
 // keys is like [Project.keys], but reuses the key of a salt that was generated through this handle.
 func (s *Stack) keys() engine.Keys {
-	return engine.Keys{File: s.Project.PassphraseFile(), Generated: s.generatedKeys}
+	return engine.Keys{File: s.Project.PassphraseFile(), Fallback: s.Project.Environment.Passphrase, Generated: s.generatedKeys}
 }

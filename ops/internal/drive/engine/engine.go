@@ -200,6 +200,8 @@ func metadata(m engine.StepEventMetadata) apitype.StepEventMetadata {
 // Keys derives encryption keys from the passphrase in File.
 type Keys struct {
 	File string
+	// Fallback, if not nil, returns the passphrase to decrypt with while File does not exist, or "".
+	Fallback func() (string, error)
 	// Generated, if not nil, holds the secrets managers that New created, by passphrase and salt. Pulumi caches
 	// only the keys that it derives from an existing salt.
 	Generated *sync.Map
@@ -209,6 +211,11 @@ type Keys struct {
 // happens only once per process.
 func (k Keys) ManagerFor(salt string) (secrets.Manager, error) {
 	text, err := os.ReadFile(k.File)
+	if errors.Is(err, os.ErrNotExist) && k.Fallback != nil {
+		if phrase, unreadable := k.Fallback(); phrase != "" || unreadable != nil {
+			text, err = []byte(phrase), unreadable
+		}
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -33,13 +33,13 @@ func start(ctx context.Context, o keeper.Options, routes func() (subnet.Routing,
 		return c, err
 	}
 	c.Name, c.Dir, c.User, c.Sources = c.slot.name, c.slot.dir, d.user, d.sources
-	if err := c.create(ctx, d, o.Say); err != nil {
+	if err := c.create(ctx, d, o); err != nil {
 		return c, errors.Join(err, c.slot.remove())
 	}
 	return c, nil
 }
 
-func (c *cluster) create(ctx context.Context, d declaration, say func(string)) error {
+func (c *cluster) create(ctx context.Context, d declaration, o keeper.Options) error {
 	text, err := d.file(c.slot)
 	if err != nil {
 		return err
@@ -51,11 +51,14 @@ func (c *cluster) create(ctx context.Context, d declaration, say func(string)) e
 	if err := os.WriteFile(p.StackFile(c.Name), text, 0o600); err != nil {
 		return err
 	}
-	s, err := drive.New(p, c.Name, stack.ProgramIn(c.Dir), say)
+	s, err := drive.New(p, c.Name, stack.ProgramIn(c.Dir), o.Say)
 	if err != nil {
 		return err
 	}
-	if _, err := s.With(func(o *drive.Options) { o.TimeoutFactor = timeout.Factor(ctx) }).Up(ctx, nil); err != nil {
+	s = s.With(func(run *drive.Options) {
+		run.TimeoutFactor, run.SkipTrials = timeout.Factor(ctx), len(o.Config) == 0 // a trial explains a rejected setting best
+	})
+	if _, err := s.Up(ctx, nil); err != nil {
 		return err
 	}
 	if c.inventory, err = s.Cluster(ctx); err != nil {
