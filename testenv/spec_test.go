@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/api/types/system"
 	"golang.org/x/crypto/ssh"
 
 	"weir/testenv/child"
@@ -58,19 +59,20 @@ func TestSpec_Validation(t *testing.T) {
 
 func TestHostConfig_DependsOnCgroupVersion(t *testing.T) {
 	for _, test := range []struct {
-		v2   bool
-		bind string
-	}{{false, "/sys/fs/cgroup:/sys/fs/cgroup:ro"}, {true, "/sys/fs/cgroup:/sys/fs/cgroup:rw"}} {
+		version string
+		bind    string
+	}{{"1", "/sys/fs/cgroup:/sys/fs/cgroup:ro"}, {"2", "/sys/fs/cgroup:/sys/fs/cgroup:rw"}} {
 		var h container.HostConfig
-		Spec{Stack: "s", Name: "m", MemoryMB: 512}.configureHost(&h, test.v2)
+		info := system.Info{CgroupVersion: test.version}
+		Spec{Stack: "s", Name: "m", MemoryMB: 512}.configureHost(&h, info)
 		if !slices.Equal(h.Binds, []string{test.bind}) || h.CgroupnsMode != container.CgroupnsModeHost || h.Privileged {
-			t.Errorf("version 2 %t: binds %q, namespace %q, privileged %t", test.v2, h.Binds, h.CgroupnsMode, h.Privileged)
+			t.Errorf("version %s: binds %q, namespace %q, privileged %t", test.version, h.Binds, h.CgroupnsMode, h.Privileged)
 		}
-		Spec{Stack: "s", Name: "m", Shared: "/home/me/cache"}.configureHost(&h, test.v2)
+		Spec{Stack: "s", Name: "m", Shared: "/home/me/cache"}.configureHost(&h, info)
 		if want := []string{test.bind, "/home/me/cache:/var/cache/weir"}; !slices.Equal(h.Binds, want) {
 			t.Errorf("binds %q, want %q", h.Binds, want)
 		}
-		Spec{Stack: "s", Name: "m", MemoryMB: 512}.configureHost(&h, test.v2)
+		Spec{Stack: "s", Name: "m", MemoryMB: 512}.configureHost(&h, info)
 		if h.Memory != 512<<20 || h.MemorySwap != h.Memory {
 			t.Errorf("memory %d, with swap %d, want 512 MiB and no swap", h.Memory, h.MemorySwap)
 		}

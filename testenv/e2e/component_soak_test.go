@@ -43,7 +43,7 @@ func TestComponent_YAMLExample_Soak(t *testing.T) {
 	step(t, "first preview and up", func(t *testing.T) {
 		s.must(t, 0, "pulumi stack init "+stack)
 		up := s.must(t, 0, "pulumi up --yes").stdout
-		wantAll(t, up, "12 to create", "12 created", "kafka-3: pinned the unverified host key ssh-ed25519 SHA256:")
+		wantAll(t, up, "15 to create", "15 created", "kafka-3: pinned the unverified host key ssh-ed25519 SHA256:")
 		wantNone(t, up, "weir.invalid")
 		wantAll(t, ops(t, 0, "verify", "--exit-when-healthy"), "is healthy")
 		s.must(t, 0, "pulumi up --yes --skip-preview --expect-no-changes")

@@ -123,7 +123,7 @@ func testComponent_GoExampleSurvivesReplacedMachine(t *testing.T) {
 		s.initModule(t)
 		s.must(t, 0, "pulumi stack init "+stack)
 		preview := s.must(t, 0, "pulumi preview --diff").stdout
-		wantAll(t, preview, "events/kafka-3", "events/kafka]", "events/orders", "events/shop", "12 to create")
+		wantAll(t, preview, "events/kafka-3", "events/kafka]", "events/orders", "events/shop", "15 to create")
 		wantNone(t, preview, "weir.invalid")
 		s.must(t, 0, "pulumi up --yes --skip-preview")
 	})

@@ -67,7 +67,7 @@ venv/bin/mypy --strict __main__.py && chown -R nobody . && chmod 700 ../platform
 func (s twoStacks) handOverLogin(t *testing.T) (value string) {
 	for _, key := range []string{"bootstrapServers", "caCertificate", "username", "saslMechanism", "password"} {
 		value = strings.TrimSpace(s.platform.must(t, 0, "pulumi stack output --show-secrets "+key))
-		s.app.in(".", "VALUE="+value).must(t, 0, `printf %s "$VALUE" | pulumi config set weir:`+key+fmt.Sprintf(" --secret=%t --plaintext=%t", key == "password", key != "password"))
+		s.app.in(".", "VALUE="+value).must(t, 0, `printf %s "$VALUE" | pulumi config set weir:`+key+map[bool]string{true: " --secret", false: " --plaintext"}[key == "password"])
 	}
 	return value
 }
