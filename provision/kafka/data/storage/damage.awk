@@ -4,6 +4,8 @@ BEGIN {
   metadata = "__cluster_metadata-0"
   # On a compressing file system, every segment looks sparse.
   sparse_left = 50
+  uuid_length = 22
+  max_text_bytes = 65536
 }
 
 # The descriptor tells a segment from its compacted successor, which has the same name.
@@ -14,6 +16,23 @@ function damaged(name, file, problem) {
 function required(name, file) {
   if (!(file in bytes)) damaged(name, file, "is missing")
   else if (bytes[file] == 0) damaged(name, file, "is empty")
+}
+
+# words returns a file's words, without comments, or "?" if the node has just removed the file.
+function words(path,    line, all, status) {
+  while ((status = (getline line <path)) > 0) if (line !~ /^#/) all = all " " line
+  close(path)
+  gsub(/[ \t\r]*=[ \t]*/, "=", all); gsub(/[ \t\r]+/, " ", all)
+  return status < 0 ? "?" : all " "
+}
+
+# incomplete reports whether Kafka would reject one of the text files that it parses when it starts.
+function incomplete(base, text,    word, n) {
+  if (text == "?") return 0
+  if (base == "quorum-state") return text !~ /[}] *$/
+  if (base == "leader-epoch-checkpoint") return (n = split(text, word, " ")) > 1 && n != 2 + 2 * word[2]
+  if (match(text, / directory\.id=[^ ]*/) && RLENGTH < length(" directory.id=") + uuid_length) return 1
+  return text !~ / broker\.id=[0-9]/ && (text !~ / version=1 / || text !~ / node\.id=[0-9]/ || text !~ / cluster\.id=[^ ]/)
 }
 
 $1 == "open" {
@@ -44,6 +63,10 @@ $1 == "file" {
     if (base > snapshot) snapshot = base
   }
   if ($5 == 0 && base ~ /^partition\.metadata$|^quorum-state$/) print "empty", $2, $3, "is empty"
+  if ($4 != "f" || $5 == 0 || $5 > max_text_bytes) next
+  if (name == "meta.properties" && incomplete(name, words($2 "/" $3))) print "identity", $2, $3, "is incomplete"
+  if (base ~ /^leader-epoch-checkpoint$|^quorum-state$/ && incomplete(base, words($2 "/" $3))) damaged(name, $3, "is incomplete")
+  if (base == "partition.metadata" && $5 < length("version: 0 topic_id: ") + uuid_length) damaged(name, $3, "is incomplete")
 }
 
 END {

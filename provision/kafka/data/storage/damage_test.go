@@ -28,7 +28,12 @@ func (properties shellWithNode) Run(ctx context.Context, s remote.Script) (remot
 func runningNode(t *testing.T, dir string) Disk {
 	shellIn(t, dir, `mkdir -p etc data/t-0 data/$M
 		printf 'process.roles=broker\nssl.keystore.location=%s/etc/key.pem\n' "$PWD" >etc/server.properties
-		for f in unit etc/key.pem data/meta.properties data/$M/quorum-state data/$M/7-1.checkpoint data/t-0/partition.metadata; do echo x >$f; done
+		for f in unit etc/key.pem data/$M/7-1.checkpoint; do echo x >$f; done
+		id=r94aUqn2S0K-nWJ2VJJt4g
+		printf '#\ncluster.id=%s\nnode.id=1\nversion=1\ndirectory.id=%s\n' $id $id >data/meta.properties
+		printf 'version: 0\ntopic_id: %s' $id >data/t-0/partition.metadata
+		printf '0\n2\n1 0\n3 971\n' >data/t-0/leader-epoch-checkpoint
+		printf '{"leaderId":1,"data_version":1}' >data/$M/quorum-state
 		for f in t-0/0 t-0/5 $M/5; do for type in log index timeindex; do seq 30000 >data/$f.$type; done; done`)
 	node := exec.CommandContext(t.Context(), "sleep", "1h")
 	segments, _ := filepath.Glob(dir + "/data/*/*.log")
@@ -76,6 +81,13 @@ func TestDamage_RealShell(t *testing.T) {
 		"metadata snapshot":        {"rm data/$M/*.checkpoint", "log $M has no snapshot"},
 		"quorum state":             {": >data/$M/quorum-state", "empty $M/quorum-state is empty"},
 		"identity":                 {"rm data/meta.properties", "identity meta.properties is missing"},
+		"identity from ZooKeeper":  {`printf 'version=0\r\nbroker.id = 1\r\n' >data/meta.properties`, ""},
+		"partial identity":         {"truncate -s 20 data/meta.properties", "identity meta.properties is incomplete"},
+		"partial directory id":     {"truncate -s -2 data/meta.properties", "identity meta.properties is incomplete"},
+		"partial topic id":         {"truncate -s -1 data/t-0/partition.metadata", "log t-0/partition.metadata is incomplete"},
+		"no leader epochs":         {`printf '0\n0\n' >data/t-0/leader-epoch-checkpoint`, ""},
+		"partial leader epochs":    {"truncate -s -4 data/t-0/leader-epoch-checkpoint", "log t-0/leader-epoch-checkpoint is incomplete"},
+		"partial quorum state":     {"truncate -s -1 data/$M/quorum-state", "log $M/quorum-state is incomplete"},
 		"unit":                     {": >unit", "installation unit is empty"},
 		"key":                      {"rm etc/key.pem", "installation key.pem is missing"},
 	} {

@@ -143,6 +143,8 @@ func (n Observation) Check() error {
 			"check that the correct disk is mounted; %s", foreignDataHint)
 	case !n.Formatted:
 		return nil
+	case n.nodeID == "" && n.Cluster == "" && n.Records:
+		return hint.Wrap(fmt.Errorf("machine %s: its meta.properties names no node or cluster", n.Machine), "restore that file (%s)", DamageManual)
 	case n.nodeID == "":
 		return hint.Wrap(fmt.Errorf("machine %s has data from a ZooKeeper-mode cluster", n.Machine),
 			"to migrate it, keep the zookeeper section in the stack file and set kafka.mode: kraft (docs/upgrades.md)")
