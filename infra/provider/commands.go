@@ -2,6 +2,7 @@ package provider
 
 import (
 	"context"
+	"strings"
 
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi/sdk/v3/go/common/resource"
@@ -50,7 +51,12 @@ func (e *Env) rendering(ctx context.Context, urn resource.URN, inputs property.M
 	if e.Render == nil {
 		return ctx
 	}
-	return recorder.ForCLI(ctx, func(text string) string { return e.Render(text, e.targetOf(urn, inputs)) })
+	return recorder.ForCLI(ctx, func(text string) string {
+		if usesClient(urn, inputs) {
+			text = strings.ReplaceAll(text, "the stack file", "the program")
+		}
+		return e.Render(text, e.targetOf(urn, inputs))
+	})
 }
 
 // targetOf returns the cluster of a resource. A topic or a user does not name it, but shares machines with its brokers.

@@ -32,7 +32,8 @@ func listsNoBrokers(properties property.Map) bool {
 func withClientTopics(provider p.Provider, env *Env) p.Provider {
 	diff, read, create, update := provider.Diff, provider.Read, provider.Create, provider.Update
 	provider.Diff = func(ctx context.Context, req p.DiffRequest) (p.DiffResponse, error) {
-		if usesClient(req.Urn, req.Inputs) && textAt(req.State, clusterIDKey) != "" {
+		// A refresh also diffs, without a Check and with the last update's configuration.
+		if _, checked := env.awaitsCreation.Load(req.Urn); checked && usesClient(req.Urn, req.Inputs) {
 			if _, err := env.clientFor(ctx, req.Urn, req.State); err != nil {
 				return p.DiffResponse{}, err
 			}

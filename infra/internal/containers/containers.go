@@ -6,8 +6,10 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"weir/infra/internal/config"
+	"weir/provision/message/hint"
 	"weir/testenv"
 )
 
@@ -95,6 +97,9 @@ func Fault(ctx context.Context, cluster, machine, fault string) error {
 		return fmt.Errorf("machine %s is not a container in cluster %s: faults can only be injected into containers", machine, cluster)
 	}
 	m := testenv.Machine{Stack: cluster, Name: machine, Address: status.Address}
+	if !status.Running && slices.Contains([]string{Kill, Pause, Cut}, fault) || status.Paused && (fault == Pause || fault == Cut) {
+		return hint.Wrap(fmt.Errorf("cannot %s machine %s, because it is already stopped or paused", fault, machine), "first run `ops fault heal %s`", machine)
+	}
 	switch fault {
 	case Kill:
 		return m.Kill(ctx)

@@ -162,9 +162,9 @@ func (a *App) PendingSession(ctx context.Context) (*opsconn.Session, inventory.C
 	return s, declared, nil
 }
 
-// pending returns the cluster that the stack file declares, or an empty one if the command uses an inventory file.
+// pending returns the cluster that the stack file declares, or an empty one for an inventory file or a Cluster resource.
 func (a *App) pending(ctx context.Context) (inventory.Cluster, error) {
-	if a.Inventory != "" {
+	if a.Inventory != "" || a.SelectsClusterResource() {
 		return inventory.Cluster{}, nil
 	}
 	p, err := a.Project()

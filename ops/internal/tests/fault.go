@@ -21,7 +21,7 @@ func (a commands) faultCommand() *cobra.Command {
   kill   kill all processes at once, simulating a power failure
   pause  freeze all processes, leaving their connections open
   cut    drop all packets to and from the machine
-  heal   clear any fault, and start the machine and its services again
+  heal   clear any fault, and start the machine and its services without waiting for them
 
 The machine's data is preserved. Faults can be injected only into containers that weir created.`,
 		Example: `  ops fault kill kafka-2

@@ -15,6 +15,7 @@ import (
 	"weir/ops/internal/tests/keeper"
 	"weir/provision/kafka"
 	"weir/provision/message/hint"
+	"weir/provision/problem"
 )
 
 // model is the declaration that a test cluster copies. It is parsed offline, so no secret is resolved and no command runs.
@@ -45,8 +46,8 @@ func readStack(like string) (*model, error) {
 	file, name := like, strings.TrimPrefix(strings.TrimSuffix(filepath.Base(like), filepath.Ext(like)), "Pulumi.")
 	if ext := filepath.Ext(like); ext != ".yaml" && ext != ".yml" {
 		p, err := drive.Find(app.ProjectDir())
-		if err != nil {
-			return nil, hint.Wrap(fmt.Errorf("stack %s was not found, because this directory is in no Pulumi project", like), "pass the path of its stack file instead")
+		if err != nil { // an application's repository may have only the stack file
+			p.Root = "."
 		}
 		file, name = p.StackFile(like), like
 	}
@@ -96,5 +97,12 @@ func readTeamFiles(files []string) (*model, error) {
 		}
 		return stack.FilesIn(filepath.Dir(path))(filepath.Base(path))
 	}}, text)
+	if invalid, is := errors.AsType[*problem.Error](err); is {
+		for i, p := range invalid.Problems {
+			if p.File == "" { // the user cannot see that stack file
+				invalid.Problems[i] = problem.Problem{Path: "--include", Message: p.Message}
+			}
+		}
+	}
 	return m, err
 }

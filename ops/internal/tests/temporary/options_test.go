@@ -111,7 +111,7 @@ func TestOptions_RejectsInvalid(t *testing.T) {
 		"cannot be combined":                {Like: prod, Include: []string{team}},
 		"use --include":                     {Like: team},
 		"cannot read stack absent":          {Like: "absent"},
-		"absent.yaml":                       {Include: []string{"absent.yaml"}},
+		"--include: absent.yaml":            {Include: []string{"absent.yaml"}},
 	} {
 		if _, err := declare(o); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%+v: got %v, want %q", o, err, want)

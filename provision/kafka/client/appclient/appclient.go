@@ -92,7 +92,7 @@ func connectHint(err error, id login.Identity) string {
 	case isNetwork && op.Op == "remote error" && id.Certificate.Leaf == nil: // a TLS alert
 		return "no client certificate is configured; add one, or connect to a listener that does not require mTLS"
 	case !id.Plain && id.Password.Mechanism == "" && errors.Is(err, io.EOF):
-		return "if the listener requires a password, set security.protocol to SASL_SSL"
+		return "if the listener requires a password, set security.protocol to SASL_SSL; for mTLS, weir's clusters use port 9094"
 	case id.Plain:
 		return "check the address; if its listener uses TLS or SASL, set security.protocol to match (docs/applications.md#use-ops-with-the-clients-files)"
 	}
