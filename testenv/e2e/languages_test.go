@@ -126,7 +126,7 @@ func (s twoStacks) reconfigure(t *testing.T) {
 	s.handOverLogin(t)
 	wantNone(t, s.app.must(t, 0, `pulumi config set --plaintext weir:bootstrapServers "$(pulumi config get weir:bootstrapServers | cut -d, -f2)"
 pulumi config set --plaintext weir:password `+password+`
-cat client/ca.pem client/ca.pem | pulumi config set --plaintext weir:caCertificate && `+pulumiUp+" --diff && pulumi stack export"), "replace", password)
+cat client/ca.pem client/ca.pem | pulumi config set --plaintext weir:caCertificate && `+pulumiUp+" --diff && pulumi stack export"), "replaced", password)
 	s.app.edit(t, "__main__.py", "import ", "import pulumi, ", "delete_data=True,", `delete_data=True, opts=pulumi.ResourceOptions(provider=weir.Provider("first", client_config="client")),`)
 	s.app.must(t, 0, pulumiUp)
 	s.wantRecords(t)
