@@ -22,7 +22,7 @@ import (
 
 const (
 	sshPort = 22
-	// ClientPort is the port that a machine publishes alongsides SSH; see Spec.PublishedPort.
+	// ClientPort is the port that a machine publishes in addition to SSH; see Spec.PublishedPort.
 	ClientPort = 9192
 )
 
@@ -81,7 +81,7 @@ func (e *engine) describe(ctx context.Context) (Engine, error) {
 		}
 	}
 	exists := func(name string) bool { _, err := net.InterfaceByName(name); return err == nil }
-	// A system daemon can own the interface docker0 beside a rootless engine or Docker Desktop.
+	// With a rootless engine or Docker Desktop, the interface docker0 can belong to a separate system daemon.
 	found.Routable = !isRootless(e.info) && e.info.OperatingSystem != "Docker Desktop" && (bridges == nil || slices.ContainsFunc(bridges, exists))
 	return found, nil
 }
