@@ -3,6 +3,7 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -90,8 +91,8 @@ func TestCheck_FollowsMovedPackages(t *testing.T) {
 	for _, c := range []struct{ name, impl, disk, pinned, want string }{
 		{"moved", spec + alias, disk, "weir/impl", ""},
 		{"field changed", spec + alias, strings.Replace(disk, "Size int", "Size string", 1), "weir/impl", "weir/old/disk.Part.Size: changed from int to string"},
-		{"method removed", spec + alias, strings.Replace(disk, "Full", "full", 1), "weir/impl", "Part).Full: removed"},
-		{"one use has another type", strings.Replace(spec, "Spare disk", "Spare tape", 1) + alias, disk, "weir/impl", "weir/impl.Spec."},
+		{"method removed", spec + alias, strings.Replace(disk, "Full", "full", 1), "weir/impl", `Part\)\.Full: removed`},
+		{"one use has another type", strings.Replace(spec, "Spare disk", "Spare tape", 1) + alias, disk, "weir/impl", `weir/impl\.Spec\.(Spare|Disk): changed`},
 		{"alias removed", spec, disk, "weir/impl", "weir/impl.Part: removed"},
 		{"alias changed", spec + "type Part = tape.Part", disk, "weir/impl", "weir/impl.Part: changed"},
 		{"pinned package moved", spec + alias, disk, "weir/old/disk", "weir/old/disk.Disk: removed"},
@@ -101,7 +102,7 @@ func TestCheck_FollowsMovedPackages(t *testing.T) {
 			write(t, root, "impl/impl.go", impl("new", c.impl))
 			write(t, root, "new/disk/disk.go", "package disk\n"+c.disk)
 			err := check(root, commit, []string{"weir/api"}, c.pinned)
-			if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+			if (err == nil) != (c.want == "") || err != nil && !regexp.MustCompile(c.want).MatchString(err.Error()) {
 				t.Errorf("got error %v, want %q", err, c.want)
 			}
 		})
