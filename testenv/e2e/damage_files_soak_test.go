@@ -140,10 +140,14 @@ func (c *filesCluster) damage(t *testing.T, node int, cases ...damageCase) {
 var printedFix = regexp.MustCompile("ops (repair|topic elect[^`;,\n]*|exec [^`\n]*?--root[^`\n]*? -- (?:'([^'\n]*)'|([^`\n]*)))")
 
 // followAdvice runs the first fix that ops verify prints, or otherwise ops doctor, until the cluster is healthy. It reports whether
-// ops verify failed. It runs only the cheap checks, which can only make it miss more damage.
+// ops verify failed. It omits most of the slow checks, which can only make it miss more damage.
 func (c *filesCluster) followAdvice(t *testing.T) (failed bool) {
+	checks := "machines,brokers,partitions,disk"
+	if strings.HasSuffix(t.Name(), ".pem") {
+		checks += ",keystores"
+	}
 	for commands, deadline := 0, time.Now().Add(adviceTimeout); ; {
-		verdict := c.attempt(t, "verify", "--only=machines,brokers,partitions,disk")
+		verdict := c.attempt(t, "verify", "--only="+checks)
 		if verdict.code == 0 {
 			c.verdict = verdict.all()
 			return failed

@@ -18,7 +18,10 @@ import (
 )
 
 // damageCommands holds the command of each action.
-var damageCommands = map[string]string{"delete": "rm -rf", "truncate": "truncate -c -s 0", "chown": "chown -h nobody:nogroup"}
+var damageCommands = map[string]string{
+	"delete": "rm -rf", "truncate": "truncate -c -s 0", "chown": "chown -h nobody:nogroup",
+	"halve": `sh -c 'truncate -c -s $(($(stat -c %s "$0") / 2)) "$0"'`,
+}
 
 // damageCase is an action on one kind of file.
 type damageCase struct{ action, kind string }
@@ -71,7 +74,7 @@ func damageCases(t *testing.T, m testenv.Machine, seed uint64) (all []damageCase
 	kinds, truncatable := nodeFiles(t, m)
 	for _, kind := range slices.Sorted(maps.Keys(kinds)) {
 		for _, action := range slices.Sorted(maps.Keys(damageCommands)) {
-			if action != "truncate" || truncatable[kind] {
+			if action == "delete" || action == "chown" || truncatable[kind] {
 				all = append(all, damageCase{action, kind})
 			}
 		}

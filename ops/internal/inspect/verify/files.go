@@ -86,6 +86,8 @@ func (r fileRepairs) next(n opsconn.Node, d storage.DamagedFile) string {
 		return run(fmt.Sprintf(`printf "%%s\n" %s >%s && chown %s: %[2]s`, remote.QuoteAll(r.identity(n, d.Dir)...), remote.Quote(d.File()), remote.Quote(d.User)))
 	case d.Kind == storage.EmptyFile && (d.OfMetadata() || r.replicated(n.ID, d.Log())):
 		return run("find " + remote.Quote(d.File()) + " -empty -delete")
+	case d.Kind == storage.BadCheckpoint:
+		return run("truncate -s 0 " + remote.Quote(d.File()))
 	case d.NeedsRebuild() && r.replicated(n.ID, d.Log()):
 		return report.Repair + " before the broker restarts (" + storage.DamageManual + ")"
 	case d.Kind == storage.NoMetadataLog && r.spares(n.ID):

@@ -4,6 +4,8 @@ BEGIN {
   metadata = "__cluster_metadata-0"
   # On a compressing file system, every segment looks sparse.
   sparse_left = 50
+  min_window = 1024
+  max_windows = 16
   uuid_length = 22
   max_text_bytes = 65536
 }
@@ -16,6 +18,13 @@ function damaged(name, file, problem) {
 function required(name, file) {
   if (!(file in bytes)) damaged(name, file, "is missing")
   else if (bytes[file] == 0) damaged(name, file, "is empty")
+}
+
+# sparse divides a segment into windows of half the unallocated bytes, so that a hole covers at least one of them.
+function sparse(dir, file, unallocated,    window, windows) {
+  window = int(unallocated / 32) * 16
+  if (window >= min_window && position[file] / window <= max_windows) windows = position[file] / window
+  printf "sparse\t%s\t%s\t%d %d\n", dir, file, window, windows
 }
 
 # words returns a file's words, without comments, or "?" if the node has just removed the file.
@@ -31,6 +40,7 @@ function incomplete(base, text,    word, n) {
   if (text == "?") return 0
   if (base == "quorum-state") return text !~ /[}] *$/
   if (base == "leader-epoch-checkpoint") return (n = split(text, word, " ")) > 1 && n != 2 + 2 * word[2]
+  if (base ~ /-checkpoint$/) return (n = split(text, word, " ")) > 1 && n != 2 + 3 * word[2]
   if (match(text, / directory\.id=[^ ]*/) && RLENGTH < length(" directory.id=") + uuid_length) return 1
   return text !~ / broker\.id=[0-9]/ && (text !~ / version=1 / || text !~ / node\.id=[0-9]/ || text !~ / cluster\.id=[^ ]/)
 }
@@ -56,7 +66,7 @@ $1 == "file" {
   if (base ~ /\.log$/) {
     used[$2] = 1
     if (!(name in oldest) || base < oldest[name]) oldest[name] = base
-    if ($6 * 512 < $5 && (name == metadata || (position[$3] > 0 && sparse_left-- > 0))) print "sparse", $2, $3, "was truncated"
+    if ($6 * 512 < $5 && (name == metadata || (position[$3] > 0 && sparse_left-- > 0))) sparse($2, $3, position[$3] - $6 * 512)
   }
   if (base ~ /\.checkpoint$/ && name == metadata) {
     if ($5 == 0) damaged(name, $3, "is empty")
@@ -65,6 +75,7 @@ $1 == "file" {
   if ($5 == 0 && base ~ /^partition\.metadata$|^quorum-state$/) print "empty", $2, $3, "is empty"
   if ($4 != "f" || $5 == 0 || $5 > max_text_bytes) next
   if (name == "meta.properties" && incomplete(name, words($2 "/" $3))) print "identity", $2, $3, "is incomplete"
+  if (name ~ /-offset-checkpoint$/ && incomplete(name, words($2 "/" $3))) print "checkpoint", $2, $3, "is incomplete"
   if (base ~ /^leader-epoch-checkpoint$|^quorum-state$/ && incomplete(base, words($2 "/" $3))) damaged(name, $3, "is incomplete")
   if (base == "partition.metadata" && $5 < length("version: 0 topic_id: ") + uuid_length) damaged(name, $3, "is incomplete")
 }
@@ -72,6 +83,7 @@ $1 == "file" {
 END {
   if (metadata in active && !(metadata in oldest) && !reported[metadata]++) print "nolog", first, metadata, "has no segment"
   if (metadata in oldest && substr(oldest[metadata], 1, 20) + 0 > substr(snapshot, 1, 20) + 0) damaged(metadata, metadata, "has no snapshot")
+  if (bytes[metadata "/" snapshot] > 0 && snapshot != "") print "snapshot", home[metadata], metadata "/" snapshot
   for (dir in used) {
     if (dir in identity ? identity[dir] == 0 : kraft) print "identity", dir, "meta.properties", (dir in identity ? "is empty" : "is missing")
   }

@@ -39,6 +39,8 @@ const (
 	BadIdentity DamageKind = "identity"
 	// EmptyFile is a file that stops Kafka if it is empty, but not if it is missing.
 	EmptyFile DamageKind = "empty"
+	// BadCheckpoint is a malformed offset checkpoint of a log directory. Kafka accepts an empty one.
+	BadCheckpoint DamageKind = "checkpoint"
 	// BadLog is a file of a replica or of the metadata log, which then has to be replicated again.
 	BadLog DamageKind = "log"
 	// NoMetadataLog is the metadata log of a running node, if none of its segments remains.
@@ -92,7 +94,7 @@ func (all Damage) String() string {
 }
 
 // Damage returns the node's damaged files. A running node serves deleted segments from its open files, so no request reveals them, and
-// the evidence is gone once it stops. The result is based on names, sizes, owners and small text files, not on the records.
+// the evidence is gone once it stops. The result is based on names, sizes, owners, holes and small files, not on the records.
 func (d Disk) Damage(ctx context.Context) (Damage, error) { return d.damage(ctx, "*") }
 
 // MetadataDamage is like [Disk.Damage] for the metadata log.

@@ -13,10 +13,11 @@ printf 'user\t%s\n' "${user:-root}"
 
 as_user() { if [ "$(id -u)" = "$uid" ]; then "$@"; else setpriv --reuid="$uid" --regid="$gid" --init-groups -- "$@"; fi; }
 
-# needs TEST PATH tests the access from the parent directory, which only the unit may be able to reach.
+# needs TEST PATH [text] tests the access from the parent directory, which only the unit may be able to reach.
 needs() {
   if [ ! -e "$2" ]; then problem='is missing'
   elif [ -f "$2" ] && [ ! -s "$2" ]; then problem='is empty'
+  elif [ -n "${3-}" ] && [ -n "$(tail -c 1 -- "$2")" ]; then problem='ends in the middle of a line'
   elif (cd "${2%/*}/" && as_user test "$1" "./${2##*/}"); then return
   else problem="is not accessible to $user"; fi
   printf 'installation\t%s\t%s\t%s\n' "${2%/*}" "${2##*/}" "$problem"
@@ -24,14 +25,14 @@ needs() {
 
 installation() {
   if [ -z "$(property FragmentPath)" ]; then return; fi
-  needs -e "$(property FragmentPath)"
+  needs -e "$(property FragmentPath)" text
   for program in $(property ExecStart | sed -n 's|^{ path=\(/[^ ]*\) ;.*|\1|p'); do needs -x "$program"; done
   for dir in $(property ReadWritePaths); do
     case " $* " in *" $dir "*) continue ;; esac
     case $dir in /*) needs -w "$dir" ;; esac
   done
   if [ -z "$config" ]; then return; fi
-  needs -r "$config"
+  needs -r "$config" text
   { sed '/^#/d' -- "$config" | grep -o "[=:]${config%/*}/[[:alnum:]._/-]*" | sort -u; } 2>/dev/null | while read -r file; do needs -r "${file#?}"; done
 }
 
@@ -48,12 +49,26 @@ files() {
   find -H "$@" -mindepth 1 -maxdepth 2 -type d ! -name "$logs" -prune -o -printf 'file\t%H\t%P\t%y\t%s\t%b\t%U\t%M\n'
 }
 
+# zeros FILE OFFSET BYTES relies on od, which prints repeated lines as "*".
+zeros() { case $(od -An -j "$2" -N "$3" -tx4 -- "$1" | head -n 3) in '' | *[1-9a-f]*) return 1 ;; esac; }
+
+# has_hole FILE WINDOW WINDOWS looks for the hole that a write after a truncation leaves. Bytes 8 to 11 are the first batch's length.
+has_hole() {
+  for i in $(seq 0 $(($3 - 1))); do if zeros "$1" $((i * $2)) "$2"; then return; fi; done
+  zeros "$1" 8 4
+}
+
+# A metadata snapshot ends with a control record, whose key is its length, version 0 and type 4 (KIP-630).
+lacks_footer() { case $(tail -c 16 -- "$1" | od -An -tx1) in '' | *' 08 00 00 00 04 '*) return 1 ;; esac; }
+
 scan() {
   if [ "$logs" = '*' ]; then installation "$@"; fi
   { open_segments; files "$@"; } 2>/dev/null | awk -F '\t' -v OFS='\t' -v uid="$uid" -v kraft="${kraft:-0}" -v first="$1" "${rules:?}" |
     while IFS='	' read -r kind dir path rest; do
-      # A write after a truncation leaves a hole, so the length of the first batch is 0.
-      if [ "$kind" = sparse ] && [ "$(od -An -j 8 -N 4 -tx4 -- "$dir/$path" 2>/dev/null)" != ' 00000000' ]; then continue; fi
+      case $kind in
+      sparse) has_hole "$dir/$path" "${rest% *}" "${rest#* }" 2>/dev/null || continue; kind=log rest='was truncated' ;;
+      snapshot) lacks_footer "$dir/$path" 2>/dev/null || continue; kind=log rest='is incomplete' ;;
+      esac
       printf '%s\t%s\t%s\t%s\n' "$kind" "$dir" "$path" "$rest"
     done
 }
@@ -63,4 +78,4 @@ cd /
 earlier=$(scan "$@" | sort -u)
 if [ -z "$earlier" ]; then exit 0; fi
 sleep 1
-{ printf '%s\n' "$earlier"; scan "$@" | sort -u; } | sort | uniq -d | sed 's/^sparse/log/'
+{ printf '%s\n' "$earlier"; scan "$@" | sort -u; } | sort | uniq -d

@@ -28,7 +28,9 @@ func (properties shellWithNode) Run(ctx context.Context, s remote.Script) (remot
 func runningNode(t *testing.T, dir string) Disk {
 	shellIn(t, dir, `mkdir -p etc data/t-0 data/$M
 		printf 'process.roles=broker\nssl.keystore.location=%s/etc/key.pem\n' "$PWD" >etc/server.properties
-		for f in unit etc/key.pem data/$M/7-1.checkpoint; do echo x >$f; done
+		for f in unit etc/key.pem; do echo x >$f; done
+		printf 'records\32\0\0\0\10\0\0\0\4\6\0\0\0\0' >data/$M/7-1.checkpoint
+		printf '0\n2\nt 0 17\nt 1 23\n' >data/cleaner-offset-checkpoint
 		id=r94aUqn2S0K-nWJ2VJJt4g
 		printf '#\ncluster.id=%s\nnode.id=1\nversion=1\ndirectory.id=%s\n' $id $id >data/meta.properties
 		printf 'version: 0\ntopic_id: %s' $id >data/t-0/partition.metadata
@@ -65,31 +67,37 @@ func shellIn(t *testing.T, dir, script string) {
 
 func TestDamage_RealShell(t *testing.T) {
 	for name, c := range map[string]struct{ script, want string }{
-		"intact":                   {"", ""},
-		"expired segment":          {"mv data/t-0/0.log data/t-0/0.log.deleted; rm data/t-0/0.*", ""},
-		"deleted topic":            {"mv data/t-0 data/t-0.1f-delete; rm -r data/t-0.*", ""},
-		"preallocated segment":     {"truncate -s 100M data/t-0/5.log data/t-0/9.log", ""},
-		"linked replica":           {"mv data/t-0 .; ln -s ../t-0 data", ""},
-		"deleted segment":          {"rm data/t-0/0.log", "log t-0/0.log is missing"},
-		"replaced segment":         {"cp data/t-0/0.log .; mv 0.log data/t-0", "log t-0/0.log is missing"},
-		"moved replica":            {"mv data/t-0 .", "log t-0/0.log is missing"},
-		"shortened segment":        {"truncate -s -1 data/t-0/0.log", "log t-0/0.log was truncated"},
-		"write after a truncation": {": >data/t-0/5.log; truncate -s 100M data/t-0/5.log", "log t-0/5.log was truncated"},
-		"active index":             {": >data/t-0/5.timeindex", "log t-0/5.timeindex is empty"},
-		"topic id":                 {"rm data/t-0/partition.metadata", "log t-0/partition.metadata is missing"},
-		"metadata log":             {"rm -r data/$M", "nolog $M has no segment"},
-		"metadata snapshot":        {"rm data/$M/*.checkpoint", "log $M has no snapshot"},
-		"quorum state":             {": >data/$M/quorum-state", "empty $M/quorum-state is empty"},
-		"identity":                 {"rm data/meta.properties", "identity meta.properties is missing"},
-		"identity from ZooKeeper":  {`printf 'version=0\r\nbroker.id = 1\r\n' >data/meta.properties`, ""},
-		"partial identity":         {"truncate -s 20 data/meta.properties", "identity meta.properties is incomplete"},
-		"partial directory id":     {"truncate -s -2 data/meta.properties", "identity meta.properties is incomplete"},
-		"partial topic id":         {"truncate -s -1 data/t-0/partition.metadata", "log t-0/partition.metadata is incomplete"},
-		"no leader epochs":         {`printf '0\n0\n' >data/t-0/leader-epoch-checkpoint`, ""},
-		"partial leader epochs":    {"truncate -s -4 data/t-0/leader-epoch-checkpoint", "log t-0/leader-epoch-checkpoint is incomplete"},
-		"partial quorum state":     {"truncate -s -1 data/$M/quorum-state", "log $M/quorum-state is incomplete"},
-		"unit":                     {": >unit", "installation unit is empty"},
-		"key":                      {"rm etc/key.pem", "installation key.pem is missing"},
+		"intact":                    {"", ""},
+		"expired segment":           {"mv data/t-0/0.log data/t-0/0.log.deleted; rm data/t-0/0.*", ""},
+		"deleted topic":             {"mv data/t-0 data/t-0.1f-delete; rm -r data/t-0.*", ""},
+		"preallocated segment":      {"truncate -s 100M data/t-0/5.log data/t-0/9.log", ""},
+		"linked replica":            {"mv data/t-0 .; ln -s ../t-0 data", ""},
+		"deleted segment":           {"rm data/t-0/0.log", "log t-0/0.log is missing"},
+		"replaced segment":          {"cp data/t-0/0.log .; mv 0.log data/t-0", "log t-0/0.log is missing"},
+		"moved replica":             {"mv data/t-0 .", "log t-0/0.log is missing"},
+		"shortened segment":         {"truncate -s -1 data/t-0/0.log", "log t-0/0.log was truncated"},
+		"write after a truncation":  {": >data/t-0/5.log; truncate -s 100M data/t-0/5.log", "log t-0/5.log was truncated"},
+		"active index":              {": >data/t-0/5.timeindex", "log t-0/5.timeindex is empty"},
+		"topic id":                  {"rm data/t-0/partition.metadata", "log t-0/partition.metadata is missing"},
+		"metadata log":              {"rm -r data/$M", "nolog $M has no segment"},
+		"metadata snapshot":         {"rm data/$M/*.checkpoint", "log $M has no snapshot"},
+		"quorum state":              {": >data/$M/quorum-state", "empty $M/quorum-state is empty"},
+		"identity":                  {"rm data/meta.properties", "identity meta.properties is missing"},
+		"identity from ZooKeeper":   {`printf 'version=0\r\nbroker.id = 1\r\n' >data/meta.properties`, ""},
+		"partial identity":          {"truncate -s 20 data/meta.properties", "identity meta.properties is incomplete"},
+		"partial directory id":      {"truncate -s -2 data/meta.properties", "identity meta.properties is incomplete"},
+		"partial topic id":          {"truncate -s -1 data/t-0/partition.metadata", "log t-0/partition.metadata is incomplete"},
+		"no leader epochs":          {`printf '0\n0\n' >data/t-0/leader-epoch-checkpoint`, ""},
+		"partial leader epochs":     {"truncate -s -4 data/t-0/leader-epoch-checkpoint", "log t-0/leader-epoch-checkpoint is incomplete"},
+		"partial quorum state":      {"truncate -s -1 data/$M/quorum-state", "log $M/quorum-state is incomplete"},
+		"write after a partial cut": {"truncate -s 100000 data/$M/5.log; truncate -s 200000 data/$M/5.log; echo x >>data/$M/5.log", "log $M/5.log was truncated"},
+		"zeros in a record":         {"dd if=/dev/zero of=data/t-0/5.log bs=1k seek=1 count=100 conv=notrunc", ""},
+		"partial snapshot":          {"truncate -s 10 data/$M/7-1.checkpoint", "log $M/7-1.checkpoint is incomplete"},
+		"partial checkpoint":        {"truncate -s 11 data/cleaner-offset-checkpoint", "checkpoint cleaner-offset-checkpoint is incomplete"},
+		"empty checkpoint":          {": >data/cleaner-offset-checkpoint", ""},
+		"partial configuration":     {"truncate -s 25 etc/server.properties", "installation server.properties ends in the middle of a line"},
+		"unit":                      {": >unit", "installation unit is empty"},
+		"key":                       {"rm etc/key.pem", "installation key.pem is missing"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
