@@ -62,6 +62,7 @@ func TestDamage_CombinedNodes_Soak(t *testing.T) {
 	t.Run("time_zero", c.timeZero)
 	t.Run("emptied_replica", c.emptiedReplica)
 	t.Run("deleted_metadata_log", c.deletedMetadataLog)
+	t.Run("partial_identity", c.partialIdentity)
 	t.Run("harmful_setting", c.harmfulSetting)
 	t.Run("killed_trial", c.killedTrial)
 	t.Run("no_false_alarm", c.noFalseAlarm)
@@ -109,6 +110,16 @@ func (c recreatedCluster) deletedMetadataLog(t *testing.T) {
 		c.on(t, followers[0], "systemctl stop weir-kafka")
 		c.run(t, 0, "repair --yes --no-verify")
 		c.awaitInSync(t)
+	})
+}
+
+func (c recreatedCluster) partialIdentity(t *testing.T) {
+	const file = kafkaData + "/meta.properties"
+	c.on(t, "k-1", "cp "+file+" /root/identity && truncate -s 20 "+file)
+	defer c.on(t, "k-1", "cat /root/identity >"+file)
+	c.wantRestarted(t, 0, func() {
+		wantAll(t, c.run(t, 0, "roll --dry-run"), "would be refused", file+" is incomplete")
+		wantAll(t, c.run(t, 1, "roll --yes"), "nothing was restarted", file+" is incomplete")
 	})
 }
 

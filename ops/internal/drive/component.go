@@ -37,7 +37,7 @@ func (p Project) CheckStackFileCluster(stack string) error {
 	case err == nil || p.Cluster != "":
 		return err
 	}
-	return hint.Wrap(&ComponentError{subject}, "change the program instead, and apply it with pulumi preview and pulumi up (docs/pulumi-cluster.md#use-ops)")
+	return hint.Wrap(&ComponentError{subject}, "change the program and run pulumi up instead; to find drift, run pulumi preview --refresh --diff (docs/pulumi-cluster.md#use-ops)")
 }
 
 // CheckDeclaresCluster returns an error if the project has its own Pulumi program, and file, the contents of the stack

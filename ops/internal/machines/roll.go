@@ -206,6 +206,7 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 		a.AnnounceReceipt(s.Cluster.Kafka)
 	}
 	if f.dry {
+		plan.WarnOfDamage(ctx, s)
 		return a.showRoll(plan, *f.format)
 	}
 	if f.IfRequired && !f.Reboot && plan.Restarts() == 0 && plan.Resumes == "" && plan.Blocker() == "" { // a scheduled run leaves no trace
