@@ -38,6 +38,10 @@ func withHandover(provider p.Provider, env *Env) p.Provider {
 		res, err := check(ctx, req)
 		if err == nil && len(res.Failures) == 0 {
 			env.declared.add(req.Urn, res.Inputs)
+			if other := env.duplicateOf(req.Urn, res.Inputs); other != "" {
+				recorder.Warn(ctx, fmt.Sprintf("resource %s also declares %s, so each update can revert the other's changes\n%s",
+					other.Name(), textAt(res.Inputs, "name"), hint.Line("remove one of the two resources from the program")))
+			}
 		}
 		return res, err
 	}
@@ -74,6 +78,21 @@ func withHandover(provider p.Provider, env *Env) p.Provider {
 		return env.handOver(ctx, req, successors)
 	}
 	return provider
+}
+
+// duplicateOf returns another checked resource that declares the same topic or user, if there is one. Unknown inputs could
+// belong to another cluster.
+func (e *Env) duplicateOf(urn resource.URN, inputs property.Map) resource.URN {
+	i := identityOf(urn, inputs)
+	if !i.inKafka() || property.New(inputs).HasComputed() {
+		return ""
+	}
+	for other, its := range e.declared.with(i) {
+		if other != urn && (usesClient(urn, inputs) && usesClient(other, its) || overlap(locations(i, inputs), locations(i, its))) {
+			return other
+		}
+	}
+	return ""
 }
 
 const deleteDataKey = "deleteData"

@@ -228,6 +228,30 @@ func childAt(name, address string) (resource.URN, property.Map) {
 	return resource.URN(prefix + "Kafka::" + name), inputs.Set("cluster", text("events"))
 }
 
+func TestDuplicateOf(t *testing.T) {
+	first, inputs := childAt("one/a", "127.0.0.1")
+	second, elsewhere := childAt("two/a", "127.0.0.2")
+	unknown := inputs.Set("partitions", property.New(property.Computed))
+	for name, c := range map[string]struct {
+		first, second property.Map
+		want          resource.URN
+	}{
+		"same brokers":       {inputs, inputs, first},
+		"same provider":      {inputs.Delete("brokers"), inputs.Delete("brokers"), first},
+		"another cluster":    {inputs, elsewhere, ""},
+		"another topic":      {inputs, inputs.Set("name", text("b")), ""},
+		"only one is client": {inputs, inputs.Delete("brokers"), ""},
+		"unknown inputs":     {unknown, unknown, ""},
+	} {
+		env := &Env{}
+		env.declared.add(first, c.first)
+		env.declared.add(second, c.second)
+		if got := env.duplicateOf(second, c.second); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
 func TestPostponedChecks_RunAfterReplacedBrokers(t *testing.T) {
 	c := postponedChecks{awaited: []identity{{Kind: "Topic", Name: "a"}, {Kind: "User", Name: "b"}}}
 	if host, brokers := c.isLast(identity{Kind: "Host"}), c.isLast(identity{Kind: "Kafka"}); host || !brokers {
