@@ -219,7 +219,7 @@ func (d *differ) files() {
 				step.Phase = Stage
 			}
 		} else if rewrite && live(f, d.is.Files[f.Path]) {
-			step.Detail, step.time = diff+", applied without a restart", d.started(f)
+			step.Detail, step.time = diff+", rewritten without a restart", d.started(f)
 		}
 		d.add(step)
 	}
