@@ -17,5 +17,6 @@ rpm:
   buildhost: localhost # the real name would make the package depend on the host
 overrides:
   deb:
-    suggests: [maven] # resolves plugins, and Kafka releases without a built-in lock file
-    suggests: [docker.io]
+    suggests:
+      - docker.io
+      - maven # resolves plugins, and Kafka releases without a built-in lock file
