@@ -176,6 +176,6 @@ func (s cleanerState) evaluate(machine string, r *recorder) {
 			Next: "find the cause with `ops logs --service kafka " + remote.Quote(machine) + "` (" + cleanerRunbook + ")",
 		})
 	case !s.complete:
-		r.warn(machine + ": an uncleanable partition may be missed, because the broker has no metrics and its journal could not be searched back to its start; on a busy machine, pass --slow 3 (" + cleanerRunbook + ")")
+		r.warn(machine + ": an uncleanable partition may be missed, because the broker has no metrics and its journal could not be searched back to its start; on a busy machine, run `ops verify --slow 3` (" + cleanerRunbook + ")")
 	}
 }
