@@ -1,6 +1,7 @@
 package days
 
 import (
+	"cmp"
 	"encoding/json"
 	"maps"
 	"regexp"
@@ -74,13 +75,18 @@ func (d *day) follow(findings []finding, followed map[string]bool) {
 	clear(followed) // the failures may be transient, or an earlier command may work now
 }
 
-// followHint follows the hint of a command that failed.
+// followHint follows the advice of a command that failed.
 func (d *day) followHint(r result, followed map[string]bool) {
-	_, hint, _ := strings.Cut(r.output, "hint: ")
-	if line := commandIn(hint); line != "" && !followed[line] {
+	if line := adviceIn(r.output); line != "" && !followed[line] {
 		followed[line] = true
 		d.perform(d.advised(line))
 	}
+}
+
+// adviceIn returns the command in a failure's hint, or otherwise in its errors. A list of refused changes has one for each.
+func adviceIn(output string) string {
+	_, hint, _ := strings.Cut(output, "hint: ")
+	return cmp.Or(commandIn(hint), commandIn(strings.Join(errorLine.FindAllString(output, -1), "\n")))
 }
 
 // commandIn returns the first command in a text that the day can run, with its confirmation.
@@ -184,6 +190,19 @@ func TestCommandIn_FindsTheFirstChange(t *testing.T) {
 	} {
 		if got := commandIn(strings.ReplaceAll(text, "STACK", stack)); got != want {
 			t.Errorf("%q: got %q, want %q", text, got, want)
+		}
+	}
+}
+
+func TestAdviceIn_PrefersTheHint(t *testing.T) {
+	const refusal = "Diagnostics:\n    error: preview failed\n    error: set replicationFactor to 2, or run bin/ops topic reassign a --replication-factor 3\n"
+	for output, want := range map[string]string{
+		refusal:                            "ops topic reassign a --replication-factor 3 --yes",
+		refusal + "hint: run pulumi up\n":  "pulumi up --yes",
+		"warning: run pulumi up\nfailed\n": "",
+	} {
+		if got := adviceIn(output); got != want {
+			t.Errorf("%q: got %q, want %q", output, got, want)
 		}
 	}
 }
