@@ -2,6 +2,7 @@ package temporary
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -45,6 +46,9 @@ func declare(o keeper.Options) (d declaration, err error) {
 	} else if o.User != "" {
 		d.Users = map[string]stack.User{o.User: administrator()}
 	}
+	if err == nil && d.user != "" && o.ZooKeeper {
+		err = hint.Wrap(errors.New("a test cluster with users requires KRaft mode"), "omit --zookeeper")
+	}
 	if d.user != "" {
 		d.Kafka.Security = &stack.Security{}
 	}
@@ -52,7 +56,18 @@ func declare(o keeper.Options) (d declaration, err error) {
 		d.Kafka.TLS = &stack.TLS{}
 	}
 	maps.Copy(d.Kafka.Config, o.Config)
+	noteMisspellings(o)
 	return d, err
+}
+
+// noteMisspellings reports the settings that resemble one of Kafka's, because a broker ignores an unknown name.
+func noteMisspellings(o keeper.Options) {
+	known := configdef.Of(o.Version)
+	for _, name := range slices.Sorted(maps.Keys(o.Config)) {
+		if similar := known.Suggestion(configdef.Broker, name); similar != "" && !known.Defines(configdef.Broker, name) {
+			o.Say(fmt.Sprintf("Kafka %s has no broker setting %s%s", o.Version, name, similar))
+		}
+	}
 }
 
 // complete applies defaults and validates the options.

@@ -106,6 +106,7 @@ func TestOptions_RejectsInvalid(t *testing.T) {
 		"KRaft mode is not supported":       {Version: "0.8.2.1"},
 		"between 1 and 9, got -1":           {Brokers: -1},
 		"unsupported Kafka version 4.4.0.0": {Version: "4.4.0.0"},
+		"with users requires KRaft":         {Include: []string{team}, ZooKeeper: true},
 		"declares several users":            {Like: prod},
 		"declares no user shpo":             {Like: prod, User: "shpo"},
 		"cannot be combined":                {Like: prod, Include: []string{team}},
@@ -113,9 +114,17 @@ func TestOptions_RejectsInvalid(t *testing.T) {
 		"cannot read stack absent":          {Like: "absent"},
 		"--include: absent.yaml":            {Include: []string{"absent.yaml"}},
 	} {
+		o.Say = func(string) {}
 		if _, err := declare(o); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%+v: got %v, want %q", o, err, want)
 		}
+	}
+}
+
+func TestOptions_NotesMisspelledSetting(t *testing.T) {
+	_, text := generate(t, keeper.Options{Config: map[string]string{"log.retention.hourz": "1", "num.partitions": "2"}}, 0)
+	if want := "no broker setting log.retention.hourz; did you mean log.retention.hours?"; !strings.Contains(text, want) || strings.Count(text, "# ") != 1 {
+		t.Errorf("got\n%s\nwant only the note %q", text, want)
 	}
 }
 

@@ -3,6 +3,7 @@ package temporary
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"weir/infra/stack"
@@ -10,7 +11,9 @@ import (
 	"weir/ops/internal/access/denial"
 	"weir/ops/internal/machines/logs"
 	"weir/ops/internal/opsconn"
+	"weir/provision/inventory"
 	"weir/provision/kafka"
+	"weir/provision/kafka/access"
 	"weir/provision/remote"
 	"weir/provision/remote/parallel"
 )
@@ -59,14 +62,22 @@ func deniedRequests(ctx context.Context, out *strings.Builder, s *opsconn.Sessio
 		}
 	}
 	denials, omitted := denial.Summarize(entries, bindings, s.Cluster.Users)
+	writeDenials(out, denials, omitted, s.Cluster.Topics)
+}
+
+// writeDenials does not indent the grants, because the user may be declared in a team's file or in a stack file.
+func writeDenials(out *strings.Builder, denials []denial.Denial, omitted int, declared []inventory.Topic) {
 	for _, d := range denials {
 		reason, _, _ := strings.Cut(d.Reason, "; ") // the rest is a command for a cluster that remains
+		if reason == "" && d.Resource == access.Topic && !slices.ContainsFunc(declared, func(t inventory.Topic) bool { return t.Name == d.Name }) {
+			reason = "no such topic is declared"
+		}
 		fmt.Fprintln(out, strings.TrimSuffix(d.String()+"; "+reason, "; "))
 	}
 	if omitted > 0 {
 		fmt.Fprintf(out, "%d more denials were omitted\n", omitted)
 	}
 	if section := denial.GrantsToProceed(denials); section != "" {
-		out.WriteString("to allow these requests, add to the user's lists:\n" + section)
+		out.WriteString(strings.ReplaceAll("to allow these requests, merge these entries into the user's existing lists:\n"+section, "\n    ", "\n"))
 	}
 }
