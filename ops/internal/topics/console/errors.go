@@ -33,6 +33,10 @@ func (w *writer) refused(failed *sarama.ProducerError) error {
 
 // tooLarge returns the error for an oversized record, with a hint on raising the topic's limit.
 func (w *writer) tooLarge(line, size int) error {
+	if w.limitDenied && size <= w.limit { // only the broker can have rejected it
+		return hint.Wrap(fmt.Errorf("line %d: the record is %d bytes, which is more than topic %s accepts", line, size, w.Topic),
+			"send smaller records, or ask the cluster's operator to raise the topic's max.message.bytes")
+	}
 	if w.limitDenied {
 		return fmt.Errorf("line %d: the record is %d bytes, and the topic's limit is unknown: %w", line, size, adminapi.MissingPermission("topic "+w.Topic, "DescribeConfigs"))
 	}
