@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/IBM/sarama"
 )
@@ -62,6 +63,32 @@ func (c recreatedCluster) kcatProduce(t *testing.T, topic string, records int, o
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("kcat: %v: %s", err, out)
 	}
+}
+
+// The leader's next write after a short truncation leaves zeros, which its followers cannot read past. The test follows the manual.
+func (c recreatedCluster) corruptLeader(t *testing.T) {
+	detail := &sarama.TopicDetail{NumPartitions: -1, ReplicationFactor: -1, ReplicaAssignment: map[int32][]int32{0: {3, 1, 2}}}
+	admin := c.admin(t)
+	if err := admin.CreateTopic("holed", detail, false); err != nil {
+		t.Fatal(err)
+	}
+	const replica = kafkaData + "/holed-0"
+	const segment = replica + "/00000000000000000000.log"
+	c.kcatProduce(t, "holed", 1)
+	c.on(t, "k-3", "truncate -s 0 "+segment)
+	c.kcatProduce(t, "holed", 1, "-X", "acks=1")
+	eventuallyWithin(t, 2*time.Minute, "both followers leave the ISR", func() bool {
+		topics, err := admin.DescribeTopics([]string{"holed"})
+		return err == nil && len(topics[0].Partitions[0].Isr) == 1
+	})
+	wantAll(t, c.run(t, 10, "verify --only machines,brokers,partitions,disk"), segment+" is corrupt")
+	wantAll(t, c.run(t, 10, "doctor"), segment+" is corrupt", "docs/troubleshooting.md#damaged-files")
+	c.on(t, "k-3", "systemctl stop weir-kafka && mv "+replica+" /root")
+	c.run(t, 0, "repair --yes --no-verify")
+	if c.awaitInSync(t); c.count(t, "holed") != 1 {
+		t.Errorf("got %d records, want the committed one", c.count(t, "holed"))
+	}
+	c.run(t, 0, "verify --only disk")
 }
 
 func (c recreatedCluster) noFalseAlarm(t *testing.T) {

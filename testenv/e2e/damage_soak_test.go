@@ -63,6 +63,7 @@ func TestDamage_CombinedNodes_Soak(t *testing.T) {
 	t.Run("emptied_replica", c.emptiedReplica)
 	t.Run("deleted_metadata_log", c.deletedMetadataLog)
 	t.Run("partial_identity", c.partialIdentity)
+	t.Run("corrupt_leader", c.corruptLeader)
 	t.Run("harmful_setting", c.harmfulSetting)
 	t.Run("killed_trial", c.killedTrial)
 	t.Run("no_false_alarm", c.noFalseAlarm)

@@ -1,4 +1,4 @@
-# Evaluates the lines "open FD TARGET pos: POSITION" and "file DIRECTORY PATH TYPE BYTES BLOCKS UID MODE" of damage.sh.
+# Evaluates the lines "open FD TARGET pos: POSITION", "corrupt PATH" and "file DIRECTORY PATH TYPE BYTES BLOCKS UID MODE" of damage.sh.
 # Files are keyed by their path in the log directory, because the target of an open file has its symbolic links resolved.
 BEGIN {
   metadata = "__cluster_metadata-0"
@@ -54,6 +54,8 @@ $1 == "open" {
   if (file > active[part[n - 1]]) active[part[n - 1]] = file
 }
 
+$1 == "corrupt" { corrupt[$2] = 1 }
+
 $1 == "file" {
   split($3, part, "/"); name = part[1]; base = part[2]
   if (name != "" && name !~ /-[0-9]+$|-checkpoint$|^meta\.properties$|^\.lock$/) next
@@ -91,6 +93,7 @@ END {
     file = opened[i]; name = log_of[file]; stem = substr(file, 1, length(file) - 4)
     if (deleted[file] || !(file in bytes)) damaged(name, file, "is missing")
     else if (bytes[file] < position[file]) damaged(name, file, "was truncated")
+    else if (file in corrupt) damaged(name, file, "is corrupt")
     else if (file == active[name] && position[file] > 0) {
       # The active segment's indexes are preallocated. Kafka 0.8 has neither a time index nor meta.properties.
       required(name, stem ".index")

@@ -94,7 +94,7 @@ func (all Damage) String() string {
 }
 
 // Damage returns the node's damaged files. A running node serves deleted segments from its open files, so no request reveals them, and
-// the evidence is gone once it stops. The result is based on names, sizes, owners, holes and small files, not on the records.
+// the evidence is gone once it stops. The result is based on names, sizes, owners, holes, small files and the node's latest errors, not on the records.
 func (d Disk) Damage(ctx context.Context) (Damage, error) { return d.damage(ctx, "*") }
 
 // MetadataDamage is like [Disk.Damage] for the metadata log.

@@ -3,7 +3,7 @@
 : "${unit:?}" "${config?}" "${logs:?}"
 export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
 set -f
-shown=$(systemctl show --property=User,MainPID,ActiveState,FragmentPath,ExecStart,ReadWritePaths -- "$unit") || exit
+shown=$(systemctl show --property=User,MainPID,ActiveState,FragmentPath,ExecStart,ReadWritePaths,InvocationID -- "$unit") || exit
 property() { printf '%s\n' "$shown" | sed -n "s/^$1=//p"; }
 user=$(property User) pid=$(property MainPID)
 uid=$(id -u -- "${user:-root}") && gid=$(id -g -- "${user:-root}") || exit
@@ -44,6 +44,13 @@ open_segments() {
     as_user awk -F '\t' -v pid="$pid" '{ info = "/proc/" pid "/fdinfo/" $1; if ((getline position <info) > 0) print "open\t" $0 "\t" position; close(info) }'
 }
 
+# A hole within one block leaves no trace in the file's size or blocks. The broker logs each read that reaches it, and followers keep retrying.
+corrupt_segments() {
+  if [ "$logs" != '*' ] || [ "$pid" = 0 ]; then return; fi
+  journalctl "_SYSTEMD_INVOCATION_ID=$(property InvocationID)" --since=-1min --lines=1000 --output=cat --no-pager |
+    sed -n 's|^org\.apache\.kafka\.common\.errors\.CorruptRecordException: .* in file /.*/\([^/]*/[0-9]*\.log\)\.$|corrupt	\1|p'
+}
+
 files() {
   find -H "$@" -maxdepth 0 -printf 'file\t%H\t\t%y\t%s\t%b\t%U\t%M\n'
   find -H "$@" -mindepth 1 -maxdepth 2 -type d ! -name "$logs" -prune -o -printf 'file\t%H\t%P\t%y\t%s\t%b\t%U\t%M\n'
@@ -63,7 +70,7 @@ lacks_footer() { case $(tail -c 16 -- "$1" | od -An -tx1) in '' | *' 08 00 00 00
 
 scan() {
   if [ "$logs" = '*' ]; then installation "$@"; fi
-  { open_segments; files "$@"; } 2>/dev/null | awk -F '\t' -v OFS='\t' -v uid="$uid" -v kraft="${kraft:-0}" -v first="$1" "${rules:?}" |
+  { open_segments; corrupt_segments; files "$@"; } 2>/dev/null | awk -F '\t' -v OFS='\t' -v uid="$uid" -v kraft="${kraft:-0}" -v first="$1" "${rules:?}" |
     while IFS='	' read -r kind dir path rest; do
       case $kind in
       sparse) has_hole "$dir/$path" "${rest% *}" "${rest#* }" 2>/dev/null || continue; kind=log rest='was truncated' ;;

@@ -14,13 +14,14 @@ import (
 	"weir/provision/remote"
 )
 
-// shellWithNode runs scripts on this host, with a systemctl that reports the given properties.
-type shellWithNode string
+// shellWithNode runs scripts on this host, with a systemctl that reports properties, and a journalctl that prints the file journal.
+type shellWithNode struct{ properties, journal string }
 
 func (shellWithNode) Machine() string { return "local" }
 
-func (properties shellWithNode) Run(ctx context.Context, s remote.Script) (remote.Result, error) {
-	out, err := exec.CommandContext(ctx, "sh", "-c", "sleep() { :; }\nsystemctl() { echo "+remote.Quote(string(properties))+"; }\n"+s.Text).Output()
+func (n shellWithNode) Run(ctx context.Context, s remote.Script) (remote.Result, error) {
+	fakes := fmt.Sprintf("sleep() { :; }\nsystemctl() { echo %s; }\njournalctl() { cat %s; }\n", remote.Quote(n.properties), remote.Quote(n.journal))
+	out, err := exec.CommandContext(ctx, "sh", "-c", fakes+s.Text).Output()
 	return remote.Result{Stdout: out}, err
 }
 
@@ -55,7 +56,7 @@ func runningNode(t *testing.T, dir string) Disk {
 	}
 	t.Cleanup(func() { _ = node.Wait() })
 	properties := fmt.Sprintf("User=%d\nMainPID=%d\nActiveState=active\nFragmentPath=%s/unit", os.Getuid(), node.Process.Pid, dir)
-	return BrokerDisk(shellWithNode(properties), dir+"/etc/server.properties", []string{dir + "/data"})
+	return BrokerDisk(shellWithNode{properties, dir + "/journal"}, dir+"/etc/server.properties", []string{dir + "/data"})
 }
 
 func shellIn(t *testing.T, dir, script string) {
@@ -66,38 +67,42 @@ func shellIn(t *testing.T, dir, script string) {
 }
 
 func TestDamage_RealShell(t *testing.T) {
+	const failedRead = "org.apache.kafka.common.errors.CorruptRecordException: Found record size 0 smaller than minimum record overhead (14) in file $PWD/data/"
 	for name, c := range map[string]struct{ script, want string }{
-		"intact":                    {"", ""},
-		"expired segment":           {"mv data/t-0/0.log data/t-0/0.log.deleted; rm data/t-0/0.*", ""},
-		"deleted topic":             {"mv data/t-0 data/t-0.1f-delete; rm -r data/t-0.*", ""},
-		"preallocated segment":      {"truncate -s 100M data/t-0/5.log data/t-0/9.log", ""},
-		"linked replica":            {"mv data/t-0 .; ln -s ../t-0 data", ""},
-		"deleted segment":           {"rm data/t-0/0.log", "log t-0/0.log is missing"},
-		"replaced segment":          {"cp data/t-0/0.log .; mv 0.log data/t-0", "log t-0/0.log is missing"},
-		"moved replica":             {"mv data/t-0 .", "log t-0/0.log is missing"},
-		"shortened segment":         {"truncate -s -1 data/t-0/0.log", "log t-0/0.log was truncated"},
-		"write after a truncation":  {": >data/t-0/5.log; truncate -s 100M data/t-0/5.log", "log t-0/5.log was truncated"},
-		"active index":              {": >data/t-0/5.timeindex", "log t-0/5.timeindex is empty"},
-		"topic id":                  {"rm data/t-0/partition.metadata", "log t-0/partition.metadata is missing"},
-		"metadata log":              {"rm -r data/$M", "nolog $M has no segment"},
-		"metadata snapshot":         {"rm data/$M/*.checkpoint", "log $M has no snapshot"},
-		"quorum state":              {": >data/$M/quorum-state", "empty $M/quorum-state is empty"},
-		"identity":                  {"rm data/meta.properties", "identity meta.properties is missing"},
-		"identity from ZooKeeper":   {`printf 'version=0\r\nbroker.id = 1\r\n' >data/meta.properties`, ""},
-		"partial identity":          {"truncate -s 20 data/meta.properties", "identity meta.properties is incomplete"},
-		"partial directory id":      {"truncate -s -2 data/meta.properties", "identity meta.properties is incomplete"},
-		"partial topic id":          {"truncate -s -1 data/t-0/partition.metadata", "log t-0/partition.metadata is incomplete"},
-		"no leader epochs":          {`printf '0\n0\n' >data/t-0/leader-epoch-checkpoint`, ""},
-		"partial leader epochs":     {"truncate -s -4 data/t-0/leader-epoch-checkpoint", "log t-0/leader-epoch-checkpoint is incomplete"},
-		"partial quorum state":      {"truncate -s -1 data/$M/quorum-state", "log $M/quorum-state is incomplete"},
-		"write after a partial cut": {"truncate -s 100000 data/$M/5.log; truncate -s 200000 data/$M/5.log; echo x >>data/$M/5.log", "log $M/5.log was truncated"},
-		"zeros in a record":         {"dd if=/dev/zero of=data/t-0/5.log bs=1k seek=1 count=100 conv=notrunc", ""},
-		"partial snapshot":          {"truncate -s 10 data/$M/7-1.checkpoint", "log $M/7-1.checkpoint is incomplete"},
-		"partial checkpoint":        {"truncate -s 11 data/cleaner-offset-checkpoint", "checkpoint cleaner-offset-checkpoint is incomplete"},
-		"empty checkpoint":          {": >data/cleaner-offset-checkpoint", ""},
-		"partial configuration":     {"truncate -s 25 etc/server.properties", "installation server.properties ends in the middle of a line"},
-		"unit":                      {": >unit", "installation unit is empty"},
-		"key":                       {"rm etc/key.pem", "installation key.pem is missing"},
+		"intact":                     {"", ""},
+		"expired segment":            {"mv data/t-0/0.log data/t-0/0.log.deleted; rm data/t-0/0.*", ""},
+		"deleted topic":              {"mv data/t-0 data/t-0.1f-delete; rm -r data/t-0.*", ""},
+		"preallocated segment":       {"truncate -s 100M data/t-0/5.log data/t-0/9.log", ""},
+		"linked replica":             {"mv data/t-0 .; ln -s ../t-0 data", ""},
+		"deleted segment":            {"rm data/t-0/0.log", "log t-0/0.log is missing"},
+		"replaced segment":           {"cp data/t-0/0.log .; mv 0.log data/t-0", "log t-0/0.log is missing"},
+		"moved replica":              {"mv data/t-0 .", "log t-0/0.log is missing"},
+		"shortened segment":          {"truncate -s -1 data/t-0/0.log", "log t-0/0.log was truncated"},
+		"write after a truncation":   {": >data/t-0/5.log; truncate -s 100M data/t-0/5.log", "log t-0/5.log was truncated"},
+		"active index":               {": >data/t-0/5.timeindex", "log t-0/5.timeindex is empty"},
+		"topic id":                   {"rm data/t-0/partition.metadata", "log t-0/partition.metadata is missing"},
+		"metadata log":               {"rm -r data/$M", "nolog $M has no segment"},
+		"metadata snapshot":          {"rm data/$M/*.checkpoint", "log $M has no snapshot"},
+		"quorum state":               {": >data/$M/quorum-state", "empty $M/quorum-state is empty"},
+		"identity":                   {"rm data/meta.properties", "identity meta.properties is missing"},
+		"identity from ZooKeeper":    {`printf 'version=0\r\nbroker.id = 1\r\n' >data/meta.properties`, ""},
+		"partial identity":           {"truncate -s 20 data/meta.properties", "identity meta.properties is incomplete"},
+		"partial directory id":       {"truncate -s -2 data/meta.properties", "identity meta.properties is incomplete"},
+		"partial topic id":           {"truncate -s -1 data/t-0/partition.metadata", "log t-0/partition.metadata is incomplete"},
+		"no leader epochs":           {`printf '0\n0\n' >data/t-0/leader-epoch-checkpoint`, ""},
+		"partial leader epochs":      {"truncate -s -4 data/t-0/leader-epoch-checkpoint", "log t-0/leader-epoch-checkpoint is incomplete"},
+		"partial quorum state":       {"truncate -s -1 data/$M/quorum-state", "log $M/quorum-state is incomplete"},
+		"write after a partial cut":  {"truncate -s 100000 data/$M/5.log; truncate -s 200000 data/$M/5.log; echo x >>data/$M/5.log", "log $M/5.log was truncated"},
+		"zeros in a record":          {"dd if=/dev/zero of=data/t-0/5.log bs=1k seek=1 count=100 conv=notrunc", ""},
+		"partial snapshot":           {"truncate -s 10 data/$M/7-1.checkpoint", "log $M/7-1.checkpoint is incomplete"},
+		"partial checkpoint":         {"truncate -s 11 data/cleaner-offset-checkpoint", "checkpoint cleaner-offset-checkpoint is incomplete"},
+		"empty checkpoint":           {": >data/cleaner-offset-checkpoint", ""},
+		"partial configuration":      {"truncate -s 25 etc/server.properties", "installation server.properties ends in the middle of a line"},
+		"failed read":                {`echo "` + failedRead + `t-0/5.log." >journal`, "log t-0/5.log is corrupt"},
+		"failed read of an old file": {`echo "` + failedRead + `t-0/3.log." >journal`, ""},
+		"error in a client id":       {`echo "INFO client ` + failedRead + `t-0/5.log." >journal`, ""},
+		"unit":                       {": >unit", "installation unit is empty"},
+		"key":                        {"rm etc/key.pem", "installation key.pem is missing"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
