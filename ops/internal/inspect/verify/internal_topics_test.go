@@ -17,10 +17,18 @@ func TestInternalWarnings(t *testing.T) {
 		{"clicks", "delete", "100", ""},
 	} {
 		effective := map[string]string{policySetting: c.policy, "max.message.bytes": c.size}
-		got := strings.Join(internalWarnings(settings{topics: map[string]topicSettings{c.topic: {effective: effective}}}), "\n")
+		got := strings.Join(internalWarnings(settings{topics: map[string]topicSettings{c.topic: {effective: effective, overrides: effective}}}), "\n")
 		if (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
 			t.Errorf("%+v: got %q", c, got)
 		}
+	}
+}
+
+func TestInternalWarnings_NameTheBrokersSizeLimitOnce(t *testing.T) {
+	inherited := topicSettings{effective: map[string]string{"max.message.bytes": "10"}}
+	got := internalWarnings(settings{topics: map[string]topicSettings{"__consumer_offsets": inherited, "__transaction_state": inherited}})
+	if want := "`ops config set broker all --unset message.max.bytes`"; len(got) != 1 || !strings.Contains(got[0], want) {
+		t.Errorf("got %q, want one warning with %s", got, want)
 	}
 }
 

@@ -219,11 +219,22 @@ func internalWarnings(s settings) (all []string) {
 		if err := internaltopic.CheckPolicy(name, effective); err != nil && effective[policySetting] != "" {
 			all = append(all, fmt.Sprintf("%v, but has %s; restore it with `ops config set topic %s cleanup.policy=POLICY`", err, status.Sanitize(effective[policySetting]), name))
 		}
-		if warning := config.SizeWarning(effective, config.TopicSizeKey); warning != "" {
-			all = append(all, fmt.Sprintf("topic %s: %s; raise it with `ops config set topic %s max.message.bytes=1048588`", name, warning, name))
+		if warning := sizeWarning(name, s.topics[name]); warning != "" && !slices.Contains(all, warning) {
+			all = append(all, warning)
 		}
 	}
 	return all
+}
+
+// sizeWarning describes a low size limit of an internal topic. An inherited limit also affects the other topics, so it names the brokers' setting.
+func sizeWarning(name string, t topicSettings) string {
+	if warning := config.SizeWarning(t.overrides, config.TopicSizeKey); warning != "" {
+		return fmt.Sprintf("topic %s: %s; raise it with `ops config set topic %s max.message.bytes=1048588`", name, warning, name)
+	}
+	if warning := config.SizeWarning(map[string]string{config.BrokerSizeKey: t.effective[config.TopicSizeKey]}, config.BrokerSizeKey); warning != "" {
+		return warning + "; remove a dynamic value with `ops config set broker all --unset message.max.bytes`, or raise it in kafka.config"
+	}
+	return ""
 }
 
 // evalInternal reports internal topics with too few replicas. If they were created while there was only one
