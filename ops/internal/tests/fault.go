@@ -47,7 +47,7 @@ The machine's data is preserved. Faults can be injected only into containers tha
 			}
 			if !m.Host.Container && a.SelectsClusterResource() {
 				return hint.Wrap(fmt.Errorf("cannot inject a fault into machine %s, because cluster %s did not create it", m.Name, cluster.Name),
-					"use the tools of the machine's provider, such as docker kill for a weir:Machine")
+					"use the tools of the machine's provider, such as docker kill and docker start for a weir:Machine")
 			}
 			if err := a.CheckOwner(c.Context(), cluster.Name); err != nil {
 				return err
