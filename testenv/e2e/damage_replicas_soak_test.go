@@ -75,7 +75,8 @@ func (c recreatedCluster) corruptLeader(t *testing.T) {
 	const replica = kafkaData + "/holed-0"
 	const segment = replica + "/00000000000000000000.log"
 	c.kcatProduce(t, "holed", 1)
-	c.on(t, "k-3", "truncate -s 0 "+segment)
+	c.kcatProduce(t, "holed", 1)
+	c.on(t, "k-3", "truncate -s $(($(stat -c %s "+segment+") / 2)) "+segment) // the leader needs its first batch to accept a write
 	c.kcatProduce(t, "holed", 1, "-X", "acks=1")
 	eventuallyWithin(t, 2*time.Minute, "both followers leave the ISR", func() bool {
 		topics, err := admin.DescribeTopics([]string{"holed"})
@@ -85,8 +86,8 @@ func (c recreatedCluster) corruptLeader(t *testing.T) {
 	wantAll(t, c.run(t, 10, "doctor"), segment+" is corrupt", "docs/troubleshooting.md#damaged-files")
 	c.on(t, "k-3", "systemctl stop weir-kafka && mv "+replica+" /root")
 	c.run(t, 0, "repair --yes --no-verify")
-	if c.awaitInSync(t); c.count(t, "holed") != 1 {
-		t.Errorf("got %d records, want the committed one", c.count(t, "holed"))
+	if c.awaitInSync(t); c.count(t, "holed") != 2 {
+		t.Errorf("got %d records, want the 2 committed ones", c.count(t, "holed"))
 	}
 	c.run(t, 0, "verify --only disk")
 }

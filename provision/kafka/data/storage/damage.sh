@@ -45,9 +45,10 @@ open_segments() {
 }
 
 # A hole within one block leaves no trace in the file's size or blocks. The broker logs each read that reaches it, and followers keep retrying.
+# Without --reverse, journalctl prints the first lines after --since.
 corrupt_segments() {
   if [ "$logs" != '*' ] || [ "$pid" = 0 ]; then return; fi
-  journalctl "_SYSTEMD_INVOCATION_ID=$(property InvocationID)" --since=-1min --lines=1000 --output=cat --no-pager |
+  journalctl "_SYSTEMD_INVOCATION_ID=$(property InvocationID)" --since=-1min --reverse --lines=1000 --output=cat --no-pager |
     sed -n 's|^org\.apache\.kafka\.common\.errors\.CorruptRecordException: .* in file /.*/\([^/]*/[0-9]*\.log\)\.$|corrupt	\1|p'
 }
 
