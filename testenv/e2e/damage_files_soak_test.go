@@ -80,7 +80,10 @@ func (c *filesCluster) runCases(t *testing.T) {
 
 func (c *filesCluster) create(t *testing.T) {
 	file := procedureStackFile(3, securedLayout.keys, securedLayout.users, "topics: [{name: ledger, partitions: 3, config: {segment.bytes: 1048576}}]")
-	if err := c.write(procedureStack, strings.Replace(file, "config: {", "config: {metadata.log.max.record.bytes.between.snapshots: 4096, ", 1)); err != nil {
+	if c.seed%2 == 1 { // frequent snapshots add kinds of files, but can hide the deletion of the metadata log
+		file = strings.Replace(file, "config: {", "config: {metadata.log.max.record.bytes.between.snapshots: 4096, ", 1)
+	}
+	if err := c.write(procedureStack, file); err != nil {
 		t.Fatal(err)
 	}
 	c.run(t, "up", "--yes", "--no-verify")
