@@ -52,7 +52,7 @@ func inProject(t *testing.T, stack string, files map[string]string) shell {
 // save writes a file of the project, with the manual's path to weir replaced by the checkout's path.
 func (s shell) save(t *testing.T, name, text string) {
 	t.Helper()
-	if err := os.WriteFile(filepath.Join(s.p.dir, name), []byte(strings.ReplaceAll(text, "/usr/lib/weir", filepath.Join(repositoryOf(t), "bin"))), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(s.p.dir, name), []byte(strings.ReplaceAll(text, installedProvider, filepath.Join(repositoryOf(t), "bin"))), 0o600); err != nil {
 		t.Fatal(err)
 	}
 }

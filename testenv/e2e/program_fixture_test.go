@@ -58,6 +58,14 @@ var programBinary = sync.OnceValues(func() (string, error) {
 	return binary, nil
 })
 
+// installedProvider is the package's directory for the provider. [shell.save] replaces it with the checkout's.
+const installedProvider = "/usr/lib/weir"
+
+// programProject returns the Pulumi.yaml for a compiled program and a provider's directory.
+func programProject(binary, provider string) string {
+	return fmt.Sprintf("name: shop\nruntime: {name: go, options: {binary: %q}}\noptions: {refresh: always}\nplugins: {providers: [{name: weir, path: %q}]}\n", binary, provider)
+}
+
 // newProgramStack declares a secured cluster named events, without creating it.
 func newProgramStack(t *testing.T, machines int, topics ...section) *programStack {
 	t.Helper()
@@ -65,7 +73,7 @@ func newProgramStack(t *testing.T, machines int, topics ...section) *programStac
 	if err != nil {
 		t.Fatal(err)
 	}
-	project := fmt.Sprintf("name: shop\nruntime: {name: go, options: {binary: %q}}\noptions: {refresh: always}\nplugins: {providers: [{name: weir, path: /usr/lib/weir}]}\n", binary)
+	project := programProject(binary, installedProvider)
 	s := &programStack{shell: inProject(t, stackName+"-program", map[string]string{"Pulumi.yaml": project}), config: maps.Clone(componentConfig)}
 	s.kafka = section{"version": "4.4.0", "mode": "kraft", "heap": "320m", "jvmOptions": componentJVM, "config": s.config, "tls": section{}, "security": section{}}
 	s.programFile = programFile{Network: programNetwork, Machines: machines, Resource: "events", Cluster: section{
