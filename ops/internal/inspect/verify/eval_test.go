@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -139,6 +140,11 @@ func TestEval_BlamesCorrectMachine(t *testing.T) {
 			a[0].Err = &zookeeper.NotServingError{Response: "This ZooKeeper instance is not currently serving requests"}
 			o.zk = ensemble(a)
 		}, "node1", "not serving requests", "weir-zookeeper.service"},
+		{"stopped ZooKeeper server", func(o *observed) {
+			a := o.zk.Responses()
+			a[0].Err = syscall.ECONNREFUSED
+			o.zk = ensemble(a)
+		}, "node1", "not listening", "weir-zookeeper.service"},
 		{"ensemble without a leader", func(o *observed) {
 			a := o.zk.Responses()
 			a[2].Status.Mode = zookeeper.Follower

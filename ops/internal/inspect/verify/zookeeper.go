@@ -78,7 +78,7 @@ func evalEnsemble(c inventory.Cluster, z status.ZooKeeper) (f []report.Finding) 
 		} else {
 			machine = strings.Join(all, ", ")
 		}
-		f = append(f, report.Finding{Machine: machine, Found: found, Expected: h.Expected, Next: next})
+		f = append(f, report.Finding{Machine: machine, Found: found, Expected: cmp.Or(h.Expected, "the member to be serving requests"), Next: next})
 	}
 	return f
 }
