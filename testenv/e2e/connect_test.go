@@ -196,6 +196,8 @@ func (p *pipeline) refusesMirrorOfItself(t *testing.T) {
 
 func (p *pipeline) survivesKilledWorker(t *testing.T) {
 	p.underLoad(t, func() { on(t, p.machineOfTask(t, "orders"), "systemctl kill --signal=KILL weir-connect.service") })
+	// The other worker may have finished the copy before the killed one is back.
+	p.run(t, 0, "verify", "--only", "connect", "--exit-when-healthy", "--timeout", recoveryTimeout)
 }
 
 // wantNoSecrets searches the topics, the logs, the REST responses, a support bundle and the project for the secrets.
