@@ -1,5 +1,5 @@
 // Package provider is the Pulumi provider "weir". It implements the lifecycle of the resources that
-// resources.go lists. It decodes the engine's requests, calls the provision packages and encodes the results;
+// resources.go lists. It decides when an update drains, rebalances, skips a deletion or postpones failed checks;
 // the logic for changing machines lives in provision. Resources that install a component on machines share the
 // operations of package lifecycle.
 //
