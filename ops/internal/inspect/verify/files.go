@@ -2,6 +2,7 @@ package verify
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path"
 	"slices"
@@ -40,7 +41,9 @@ func checkFiles(ctx context.Context, c *checker, r *recorder) {
 		repairs.nodes = append(repairs.nodes, quorum.Node{ID: n.ID, BadLog: found[i].With(storage.DamagedFile.OfMetadata).String()})
 	}
 	for i, n := range nodes {
-		if errs[i] != nil {
+		if errors.Is(errs[i], storage.ErrNoJournal) {
+			r.fail(report.Unsupported(n.Machine, "for corrupt segments", errs[i].Error(), "find the cause with "+report.SSHTo(inventory.Machine{Name: n.Machine}, "journalctl -n 1")))
+		} else if errs[i] != nil {
 			r.fail(report.Unchecked(n.Machine, "the node's files", errs[i]))
 		}
 		for _, f := range repairs.findings(n, found[i]) {

@@ -37,7 +37,7 @@ func FindDefects(ctx context.Context, s *opsconn.Session, admin *cluster.Admin) 
 	brokers := slices.DeleteFunc(s.Nodes(), func(n opsconn.Node) bool { return !v.Registered(n.ID) })
 	found, errs := parallel.Try(brokers, func(n opsconn.Node) (storage.Damage, error) { return n.Disk.Damage(ctx) })
 	for i, n := range brokers {
-		if errs[i] == nil { // the verification reports the others
+		if errs[i] == nil || errors.Is(errs[i], storage.ErrNoJournal) { // the verification reports the others
 			d.files[n.ID] = found[i].With(storage.DamagedFile.NeedsRebuild)
 		}
 	}

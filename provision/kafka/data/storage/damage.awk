@@ -56,6 +56,8 @@ $1 == "open" {
 
 $1 == "corrupt" { corrupt[$2] = 1 }
 
+$1 == "nojournal" { print }
+
 $1 == "file" {
   split($3, part, "/"); name = part[1]; base = part[2]
   if (name != "" && name !~ /-[0-9]+$|-checkpoint$|^meta\.properties$|^\.lock$/) next

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	_ "embed"
+	"errors"
 	"fmt"
 	"path"
 	"regexp"
@@ -26,6 +27,9 @@ var (
 	// dataPath matches a log directory itself, and the names of Kafka's files in it.
 	dataPath = regexp.MustCompile(`^(\.|\.lock|meta\.properties|[a-z-]+-checkpoint|[\w.-]+-\d+(/\w[\w.-]*)?)$`)
 )
+
+// ErrNoJournal accompanies a result of [Disk.Damage] that may omit corrupt segments, but is otherwise complete.
+var ErrNoJournal = errors.New("journalctl failed, so the node's read errors are unknown")
 
 // DamageKind classifies damage by its repair.
 type DamageKind string
@@ -115,6 +119,8 @@ func (d Disk) damage(ctx context.Context, logs string) (all Damage, _ error) {
 		switch f := strings.Split(strings.TrimSuffix(line, "\n"), "\t"); {
 		case f[0] == "user" && len(f) == 2:
 			user = remote.Plain(f[1])
+		case f[0] == "nojournal":
+			err = ErrNoJournal
 		case len(f) < 4:
 		case DamageKind(f[0]) == BadInstallation:
 			all = append(all, DamagedFile{BadInstallation, remote.Plain(f[1]), remote.Plain(f[2]), remote.Plain(f[3]), user})
@@ -122,5 +128,5 @@ func (d Disk) damage(ctx context.Context, logs string) (all Damage, _ error) {
 			all = append(all, DamagedFile{DamageKind(f[0]), f[1], f[2], remote.Plain(f[3]), user})
 		}
 	}
-	return all, nil
+	return all, err
 }

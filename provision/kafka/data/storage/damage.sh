@@ -1,4 +1,5 @@
 # Prints "KIND DIRECTORY PATH PROBLEM", separated by tabs, for each damaged file of the node in $unit, whose log directories are "$@".
+# The kind "nojournal" instead means that journalctl has failed.
 # $logs is a pattern for the names of the logs to inspect. The node's other files are inspected only if it is "*".
 : "${unit:?}" "${config?}" "${logs:?}"
 export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
@@ -48,7 +49,8 @@ open_segments() {
 # Without --reverse, journalctl prints the first lines after --since.
 corrupt_segments() {
   if [ "$logs" != '*' ] || [ "$pid" = 0 ]; then return; fi
-  journalctl "_SYSTEMD_INVOCATION_ID=$(property InvocationID)" --since=-1min --reverse --lines=1000 --output=cat --no-pager |
+  entries=$(journalctl "_SYSTEMD_INVOCATION_ID=$(property InvocationID)" --since=-1min --reverse --lines=1000 --output=cat --no-pager) || echo nojournal
+  printf '%s\n' "$entries" |
     sed -n 's|^org\.apache\.kafka\.common\.errors\.CorruptRecordException: .* in file /.*/\([^/]*/[0-9]*\.log\)\.$|corrupt	\1|p'
 }
 

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -29,7 +30,7 @@ func (n shellWithNode) Run(ctx context.Context, s remote.Script) (remote.Result,
 func runningNode(t *testing.T, dir string) Disk {
 	shellIn(t, dir, `mkdir -p etc data/t-0 data/$M
 		printf 'process.roles=broker\nssl.keystore.location=%s/etc/key.pem\n' "$PWD" >etc/server.properties
-		for f in unit etc/key.pem; do echo x >$f; done
+		for f in unit journal etc/key.pem; do echo x >$f; done
 		printf 'records\32\0\0\0\10\0\0\0\4\6\0\0\0\0' >data/$M/7-1.checkpoint
 		printf '0\n2\nt 0 17\nt 1 23\n' >data/cleaner-offset-checkpoint
 		id=r94aUqn2S0K-nWJ2VJJt4g
@@ -63,6 +64,15 @@ func shellIn(t *testing.T, dir, script string) {
 	t.Helper()
 	if out, err := exec.Command("sh", "-ec", "M="+metadataLog+"; cd "+remote.Quote(dir)+"\n"+script).CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v: %s", script, err, out)
+	}
+}
+
+func TestDamage_FailedJournalctl(t *testing.T) {
+	dir := t.TempDir()
+	disk := runningNode(t, dir)
+	shellIn(t, dir, "rm journal data/t-0/0.log")
+	if all, err := disk.Damage(t.Context()); len(all) != 1 || !errors.Is(err, ErrNoJournal) {
+		t.Errorf("got %v, %v; want the deleted segment and %v", all, err, ErrNoJournal)
 	}
 }
 
