@@ -123,7 +123,12 @@ func Describe(client sarama.Client, name string) (Topic, error) {
 	if broker == nil {
 		return Topic{}, sarama.ErrOutOfBrokers
 	}
-	request := sarama.NewMetadataRequest(client.Config().Version, []string{name})
+	return DescribeOn(broker, client.Config().Version, name)
+}
+
+// DescribeOn is like Describe, but queries the given broker.
+func DescribeOn(broker *sarama.Broker, version sarama.KafkaVersion, name string) (Topic, error) {
+	request := sarama.NewMetadataRequest(version, []string{name})
 	response, err := broker.GetMetadata(request)
 	if err != nil {
 		_ = broker.Close() // do not reuse a broken connection

@@ -8,6 +8,8 @@ import (
 	"net"
 	"os"
 	"strings"
+
+	"weir/jobs/popularity/request"
 )
 
 // Values of --http-access, which controls access to the web page from other hosts.
@@ -18,9 +20,6 @@ const (
 
 // TokenVariable is the environment variable that supplies the access token, overriding the token file.
 const TokenVariable = "WEIR_HTTP_TOKEN"
-
-// minTokenLength is the minimum length of a token. A random token of this length cannot be guessed.
-const minTokenLength = 20
 
 // checkHTTP validates the HTTP flags. Listening on a non-loopback address requires an explicit --http-access.
 func (s *Settings) checkHTTP() error {
@@ -66,8 +65,8 @@ func readToken(file string, getenv func(string) string) (string, error) {
 }
 
 func checkTokenLength(token, source string) (string, error) {
-	if len(token) < minTokenLength {
-		return "", fmt.Errorf("access token in %s is too short (%d characters); use at least %d random characters", source, len(token), minTokenLength)
+	if len(token) < request.MinTokenLength {
+		return "", fmt.Errorf("access token in %s is too short (%d characters); use at least %d random characters", source, len(token), request.MinTokenLength)
 	}
 	return token, nil
 }

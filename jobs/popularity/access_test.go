@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"weir/jobs/internal/program"
+	"weir/jobs/popularity/request"
 	"weir/jobs/popularity/view"
 )
 
@@ -22,7 +23,7 @@ func TestReadToken_CreatesPrivateFileOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	again, err := readToken(file, none)
-	if err != nil || again != first || len(first) < minTokenLength {
+	if err != nil || again != first || len(first) < request.MinTokenLength {
 		t.Errorf("got %q and then %q, %v", first, again, err)
 	}
 	if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o600 {

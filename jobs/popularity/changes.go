@@ -51,6 +51,8 @@ type publication struct {
 	// first is true for the first publication of a state. The topic may still hold pages of earlier states,
 	// which must be deleted.
 	first bool
+	// partitions is the number of partitions of the input topic, or 0 if it is unknown.
+	partitions int32
 }
 
 // change holds the updated totals of a page.

@@ -246,7 +246,9 @@ func (e *engine) offerSnapshots(now time.Time) {
 func (e *engine) publications() (all []publication) {
 	for _, partition := range e.ledger.Partitions() {
 		if e.ledger.HasUnpublished(partition) {
-			all = append(all, e.ledger.publish(partition))
+			p := e.ledger.publish(partition)
+			p.partitions = int32(len(e.partitions))
+			all = append(all, p)
 		}
 	}
 	return all

@@ -10,6 +10,7 @@ import (
 
 	"weir/jobs/fetch"
 	"weir/jobs/kafkaclient"
+	"weir/jobs/popularity/request"
 )
 
 const (
@@ -153,7 +154,7 @@ func countAll(ctx context.Context, shard *Shard, chunks <-chan fetch.Chunk) erro
 func readError(err error) error {
 	var gone *fetch.OffsetError
 	if errors.As(err, &gone) {
-		return &RefusalError{err.Error(), rebuildAdvice}
+		return &RefusalError{err.Error(), request.RebuildAdvice}
 	}
 	return err
 }

@@ -23,6 +23,7 @@
 //   - The next offset is out of range, or the log was truncated below the counted offset (detected with Kafka
 //     2.7 and later).
 //   - The state belongs to another topic or to a deleted topic of the same name, or has an older format.
+//   - The files of the state are damaged.
 //   - Another process is using the state directory.
 //   - A total overflows.
 //
@@ -68,6 +69,7 @@ import (
 	"io"
 	"log/slog"
 	"math/rand/v2"
+	"net/http"
 	"os"
 	"sync/atomic"
 	"time"
@@ -114,6 +116,7 @@ func Run(ctx context.Context, s Settings, stdout io.Writer, log *slog.Logger) er
 		return err
 	}
 	defer page.Close()
+	page.Handle("GET "+request.StatePath, http.HandlerFunc(c.serveStateCheck))
 	closePage, err := c.serveWeb(page)
 	if err != nil {
 		return err
@@ -140,7 +143,7 @@ func Run(ctx context.Context, s Settings, stdout io.Writer, log *slog.Logger) er
 		err := c.count(ctx)
 		var lost *store.LostError
 		if !errors.As(err, &lost) || ctx.Err() != nil {
-			return ignoreCanceled(ctx, err)
+			return adviseIfDamaged(ignoreCanceled(ctx, err))
 		}
 		log.Warn("restarting from the stored state", "error", err)
 		if time.Since(started) > kafkaclient.AwaitLimit {

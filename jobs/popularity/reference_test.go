@@ -32,7 +32,7 @@ func TestReferenceIsUpToDate(t *testing.T) {
 	fmt.Fprint(&page, "\n### Endpoints\n\nThe OpenAPI specification is served at `/v1/openapi.json`.\n\n| Endpoint | Description |\n|---|---|\n")
 	requests(t, &page)
 	fmt.Fprint(&page, "\n## Metrics\n\nThe calculator serves `/metrics` and `/healthy` on `--metrics-address`. The health check returns 503 while the\n"+
-		"state is loading, or if a commit is more than 15 seconds overdue.\n\n")
+		"state is loading, or if a commit is more than 15 seconds overdue. `/state` returns 409 if a file of the state was deleted or truncated.\n\n")
 	program.MetricsTable(&page, newMetrics().registry)
 	golden.File(t, "../../docs/reference/weir-popularity.md", page.String())
 }

@@ -10,6 +10,7 @@ import (
 	"weir/jobs/behavior"
 	"weir/jobs/internal/program"
 	"weir/jobs/kafkaclient"
+	"weir/jobs/popularity/request"
 	"weir/jobs/popularity/view"
 	"weir/jobs/popularity/web"
 )
@@ -81,7 +82,7 @@ func (s *Settings) flags(f *program.Flags) (check func() error) {
 	f.StringVar(&s.SparkTopic, "spark-topic", "", "snapshot `topic` of a Spark job that counts the same input topic; its ranking is served as the spark view")
 	f.StringVar(&s.HTTPAddress, "http-address", "", "additional `host:port` on which to serve the web page to other hosts")
 	f.StringVar(&s.HTTPAccess, "http-access", "", "access `mode` for --http-address: public (no authentication) or token (requires a token or a sign-in link)")
-	f.StringVar(&s.HTTPTokenFile, "http-token-file", "http-token", "access token `file`, created if it does not exist; $"+TokenVariable+" takes precedence")
+	f.StringVar(&s.HTTPTokenFile, "http-token-file", request.TokenFile, "access token `file`, created if it does not exist; $"+TokenVariable+" takes precedence")
 	link := f.String("page-link", "", "URL `pattern` for links to ranked pages, such as https://forum.example/read?id={page}")
 	frames := f.String("embed-in", "", "space-separated `origins` that may embed /embed in a frame, such as https://forum.example")
 	f.BoolVar(&s.Rebuild, "rebuild", false, "replace the existing state and recount from the start of the log; for one-off runs only, not for unit files")

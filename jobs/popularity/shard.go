@@ -165,7 +165,7 @@ func (s *Shard) load(ctx context.Context, from store.Store, progress *Progress) 
 		}
 		for i, slot := range s.pending.slots[:waiting] {
 			if int(slot) != loaded-waiting+i {
-				return fmt.Errorf("partition %d: corrupt state: duplicate page %q", s.partition, s.pending.pages[i])
+				return fmt.Errorf("partition %d: %w: duplicate page %q", s.partition, store.ErrCorrupt, s.pending.pages[i])
 			}
 		}
 		waiting, text = 0, text[:0]
@@ -173,7 +173,7 @@ func (s *Shard) load(ctx context.Context, from store.Store, progress *Progress) 
 	}
 	err := from.Pages(ctx, s.partition, func(page []byte, sums behavior.Sums, changed int64) error {
 		if loaded == pages {
-			return fmt.Errorf("partition %d: corrupt state: found more than the expected %d pages", s.partition, pages)
+			return fmt.Errorf("partition %d: %w: found more than the expected %d pages", s.partition, store.ErrCorrupt, pages)
 		}
 		s.sums[loaded], s.changed[loaded] = sums, changed
 		s.changes.load(loaded, sums, changed, s.position)
@@ -193,7 +193,7 @@ func (s *Shard) load(ctx context.Context, from store.Store, progress *Progress) 
 		err = index()
 	}
 	if err == nil && loaded != pages {
-		err = fmt.Errorf("partition %d: corrupt state: found %d pages, expected %d", s.partition, loaded, pages)
+		err = fmt.Errorf("partition %d: %w: found %d pages, expected %d", s.partition, store.ErrCorrupt, loaded, pages)
 	}
 	s.names = s.index.names
 	for _, series := range s.series {

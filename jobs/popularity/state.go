@@ -12,6 +12,7 @@ import (
 	"github.com/IBM/sarama"
 
 	"weir/jobs/kafkaclient"
+	"weir/jobs/popularity/request"
 	"weir/jobs/popularity/store"
 )
 
@@ -22,9 +23,6 @@ type RefusalError struct {
 }
 
 func (e *RefusalError) Error() string { return e.Reason + "; " + e.Hint }
-
-// rebuildAdvice is the hint that most RefusalErrors end with.
-const rebuildAdvice = "recount the records still in the topic with `ops job rebuild NAME` (or run once with --rebuild if the job is not managed by weir)"
 
 // initState prepares the store for counting. It writes the identity and start offsets of a new state, or
 // validates an existing state against the topic.
@@ -85,7 +83,7 @@ func lastPositions(ctx context.Context, s store.Store, identity *store.Identity,
 	if identity.Format != store.Format {
 		return nil, &RefusalError{
 			fmt.Sprintf("unsupported state format %d (expected %d)", identity.Format, store.Format),
-			"use the version that wrote the state, or " + rebuildAdvice,
+			"use the version that wrote the state, or " + request.RebuildAdvice,
 		}
 	}
 	if err := checkSameTopic(*identity, topic); err != nil {
@@ -126,7 +124,7 @@ func checkSameTopic(id store.Identity, topic kafkaclient.Topic) error {
 	default:
 		return nil
 	}
-	return &RefusalError{"the state belongs to " + what, "use a different --state-dir, or " + rebuildAdvice}
+	return &RefusalError{"the state belongs to " + what, "use a different --state-dir, or " + request.RebuildAdvice}
 }
 
 // checkPartitions returns a *RefusalError if the state has counted a partition that the topic does not have.
@@ -135,7 +133,7 @@ func checkPartitions(positions map[int32]store.Position, topic kafkaclient.Topic
 		if !slices.Contains(topic.Partitions, partition) {
 			return &RefusalError{
 				fmt.Sprintf("the state includes partition %d, which does not exist in topic %s", partition, topic.Name),
-				"the topic was recreated, so use a different --state-dir, or " + rebuildAdvice,
+				"the topic was recreated, so use a different --state-dir, or " + request.RebuildAdvice,
 			}
 		}
 	}
@@ -171,7 +169,7 @@ func lostStateError(g group, committed map[int32]int64) error {
 	return &RefusalError{
 		fmt.Sprintf("the state is missing, but group %s has committed offsets for topic %s (partition %d, offset %d)",
 			g.name, g.topic, partition, committed[partition]),
-		"set --state-dir to the previous state directory, or " + rebuildAdvice,
+		"set --state-dir to the previous state directory, or " + request.RebuildAdvice,
 	}
 }
 

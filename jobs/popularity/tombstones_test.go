@@ -68,10 +68,10 @@ func encoded(t *testing.T, p publication) (all [][2]string) {
 }
 
 func TestTombstones_DeletePagesOfReplacedState(t *testing.T) {
-	earlier := newLedger(t, t.TempDir(), 0, 1)
+	earlier := newLedger(t, t.TempDir(), 0, 1, 2) // the new topic has no partition 2
 	earlier.identity.State = "1"
 	var held [][2]string
-	for partition := range int32(2) {
+	for partition := range int32(3) {
 		apply(t, earlier, partition, chunkOf(t, 0, "gone|1|1|1", "kept|1|1|1"))
 		commit(t, earlier)
 		held = append(held, encoded(t, earlier.publish(partition))...)
@@ -90,7 +90,7 @@ func TestTombstones_DeletePagesOfReplacedState(t *testing.T) {
 	defer o.close()
 	sent := &recordingProducer{SyncProducer: o.producer}
 	o.producer = sent
-	e := &engine{ledger: l, publisher: o, log: discardLogger()}
+	e := &engine{ledger: l, partitions: []int32{0, 1}, publisher: o, log: discardLogger()}
 	if err := e.publish(t.Context(), e.publications()); err != nil {
 		t.Fatal(err)
 	}
@@ -125,7 +125,7 @@ func TestTombstones_DeletePagesOfReplacedState(t *testing.T) {
 			t.Errorf("partition %d: complete: %v, %+v; want %v of state 2", partition, complete, s, want)
 		}
 	}
-	for key, want := range map[string]bool{"0": true, "1": true, "0/kept": true, "0/gone": false, "1/kept": false, "1/gone": false} {
+	for key, want := range map[string]bool{"0": true, "1": true, "0/kept": true, "0/gone": false, "1/kept": false, "1/gone": false, "2": false, "2/kept": false, "2/gone": false} {
 		if left[key] != want {
 			t.Errorf("the topic has key %s: %v, want %v", key, left[key], want)
 		}

@@ -1,5 +1,6 @@
 // Package request passes operator requests to a calculator that runs as a service, whose command line is fixed
-// by its systemd unit. A request is a marker file in the calculator's working directory.
+// by its systemd unit. A request is a marker file in the calculator's working directory. The package also holds the other names
+// that the calculator and ops share.
 //
 // This package is not part of weir's public API.
 package request
@@ -8,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net/http"
 	"os"
 	"path/filepath"
 )
@@ -15,6 +17,27 @@ import (
 // Rebuild requests a single run with --rebuild. The name is unlikely to collide with a user's file, which
 // matters because a manually started calculator can run in any directory.
 const Rebuild = ".weir-popularity-rebuild"
+
+// The advice in the calculator's errors. ops recognizes RebuildCommand in the journal, including that of released versions.
+const (
+	RebuildCommand = "`ops job rebuild NAME`"
+	RebuildAdvice  = "recount the records still in the topic with " + RebuildCommand + " (or run once with --rebuild if the job is not managed by weir)"
+	DamageAdvice   = "restore it from a backup, or " + RebuildAdvice
+)
+
+// StatePath is the endpoint of the metrics server that checks the state's files. It responds with StatusDamaged and the name of a
+// file if the state would not survive a restart.
+const (
+	StatePath     = "/state"
+	StatusDamaged = http.StatusConflict
+)
+
+const (
+	// TokenFile is the default file of the web page's access token, in the working directory.
+	TokenFile = "http-token"
+	// MinTokenLength is the minimum length of a token. A random token of this length cannot be guessed.
+	MinTokenLength = 20
+)
 
 // Pending reports whether the named request exists in the working directory dir.
 func Pending(dir, name string) bool {

@@ -31,8 +31,8 @@
 // The state field of every message identifies the state that the totals come from. It changes when the state is
 // rebuilt or restored from a backup, and messages from different states are not comparable. IDs of later states
 // sort later as strings. A new state publishes a marker for every partition, even an empty one, and deletes
-// pages that only existed in an earlier state by writing tombstones. Epoch increases whenever a partition
-// changes owner.
+// pages that only existed in an earlier state by writing tombstones. If the input topic was recreated with fewer
+// partitions, it also deletes the pages and markers of the others. Epoch increases whenever a partition changes owner.
 package snapshot
 
 import (

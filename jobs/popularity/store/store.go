@@ -123,3 +123,6 @@ func (e *LostError) Unwrap() error { return e.Err }
 
 // ErrClosed is returned by operations on a closed store.
 var ErrClosed = errors.New("the state store is closed")
+
+// ErrCorrupt means that the stored values contradict each other.
+var ErrCorrupt = errors.New("corrupt state")

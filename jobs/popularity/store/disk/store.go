@@ -29,6 +29,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"weir/jobs/behavior"
+	"weir/jobs/popularity/request"
 	"weir/jobs/popularity/store"
 )
 
@@ -44,9 +45,10 @@ const (
 
 // Store implements store.Store on Pebble. It is safe for concurrent use.
 type Store struct {
-	dir  string
-	lock io.Closer
-	db   *pebble.DB
+	dir   string
+	lock  io.Closer
+	db    *pebble.DB
+	files *trackingFS
 	// closing prevents the outbox methods, which run concurrently with counting, from using a closed database.
 	closing sync.RWMutex
 	closed  bool
@@ -61,6 +63,9 @@ func Open(dir string, replace bool, log *slog.Logger) (*Store, error) {
 		return nil, fmt.Errorf("create state directory: %w", err)
 	}
 	lock, err := vfs.Default.Lock(filepath.Join(dir, "LOCK"))
+	if errors.As(err, new(*os.PathError)) { // the file could not be opened
+		return nil, fmt.Errorf("open state %s: %w", dir, err)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("open state %s: %w (%v)", dir, ErrLocked, err)
 	}
@@ -71,45 +76,61 @@ func Open(dir string, replace bool, log *slog.Logger) (*Store, error) {
 	return s, nil
 }
 
-// open opens the database, or creates a new one if replace is true. A database without an identity is already
+// open opens the database, or creates a new one if replace is true. An empty database is already
 // new and is kept, so that it does not overwrite the backup made by an earlier attempt.
 func (s *Store) open(replace bool, log *slog.Logger) error {
 	path := filepath.Join(s.dir, "db")
-	err := s.openDatabase(path, log)
-	if !replace {
-		return err
-	}
-	if err == nil {
-		_, found, err := s.Identity(context.Background())
-		if err == nil && !found {
+	if replace {
+		if s.openEmpty(path, log) {
 			return nil
 		}
-		if err := s.db.Close(); err != nil {
+		if err := moveAside(path); err != nil {
 			return err
 		}
-	}
-	if err := moveAside(path); err != nil {
-		return err
 	}
 	return s.openDatabase(path, log)
 }
 
-func (s *Store) openDatabase(path string, log *slog.Logger) error {
+// openEmpty opens the database only if it is empty. It reads no table, because a corrupt one would exit the process.
+func (s *Store) openEmpty(path string, log *slog.Logger) bool {
+	if files, err := track(path); err != nil || files.hasTables() || s.openDatabase(path, log) != nil {
+		return false
+	}
+	if err := s.checkEmpty(); err != nil {
+		_ = s.db.Close() // the database is about to be replaced
+		return false
+	}
+	return true
+}
+
+// checkEmpty returns an error if the database has any key.
+func (s *Store) checkEmpty() error {
+	return s.scan(nil, nil, func(_, _ []byte) error { return fmt.Errorf("%w: it has data but no identity", store.ErrCorrupt) })
+}
+
+func (s *Store) openDatabase(path string, log *slog.Logger) (err error) {
+	if s.files, err = track(path); err != nil {
+		return err
+	}
 	cache := pebble.NewCache(cacheBytes)
 	defer cache.Unref() // the database holds its own reference
 	options := &pebble.Options{
+		FS:                 s.files,
+		ErrorIfNotExists:   s.files.hasTables(), // otherwise, Pebble deletes the tables if the manifest's marker is lost
 		Cache:              cache,
 		MemTableSize:       memTableBytes,
 		FormatMajorVersion: pebble.FormatNewest,
 		Logger:             logger{log},
-		EventListener:      &pebble.EventListener{BackgroundError: logger{log}.fail},
+		EventListener: &pebble.EventListener{
+			BackgroundError: logger{log}.fail,
+			DataCorruption:  func(info pebble.DataCorruptionInfo) { logger{log}.fail(damageError{info.Details}) },
+		},
 	}
 	// Blocks and buckets are already compact. Compression accounted for a sixth of the commit time and saved
 	// only 1% of the size.
 	options.ApplyCompressionSettings(func() pebble.DBCompressionSettings { return pebble.DBCompressionNone })
-	db, err := pebble.Open(path, options)
-	s.db = db
-	return err
+	s.db, err = pebble.Open(path, options)
+	return classifyOpenError(err)
 }
 
 // moveAside renames the database at path, so that an accidental rebuild can be undone. Only the most recently
@@ -141,8 +162,12 @@ func (l logger) Fatalf(format string, args ...any) {
 // fail exits the process, leaving the last commit on disk. Otherwise Pebble would retry a failed background
 // write forever without backoff, logging every attempt, and commits would block on it.
 func (l logger) fail(err error) {
+	next := "free up disk space or repair the disk, then restart the job"
+	if IsDamage(err) {
+		next = request.DamageAdvice
+	}
 	// Log the error as a string; as a value it would be printed with its stack trace.
-	l.Error("state store failed, exiting", "error", err.Error(), "next", "free up disk space or repair the disk, then restart the job")
+	l.Error("state store failed, exiting", "error", err.Error(), "next", next)
 	os.Exit(1)
 }
 
@@ -161,7 +186,7 @@ func (s *Store) Close(context.Context) error {
 func (s *Store) Identity(context.Context) (id store.Identity, found bool, err error) {
 	value, closer, err := s.db.Get([]byte(identityKey))
 	if errors.Is(err, pebble.ErrNotFound) {
-		return store.Identity{}, false, nil
+		return store.Identity{}, false, s.checkEmpty()
 	}
 	if err != nil {
 		return store.Identity{}, false, err
