@@ -72,7 +72,7 @@ var coverage = []struct{ feature, tests string }{
 	{"Backup drills", "Backup_RestoresDeletedTopicAndGroup"},
 	{"Backup to S3 (SeaweedFS), versioning and encryption", "TestBackup_Acceptance_Soak, TestBackup_VersionedBuckets_Soak, TestBackup_Encryption_Soak"},
 	{"HDFS and Spark", "Smoke_SparkCountsWithCheckpointsOnHDFS, HDFS_PreservesData, Spark_CountsEveryMessageOnce"},
-	{"The demo's calculator under faults", "Calculator_CountsExactlyOnceAcrossKills, TestCalculator_ExactlyOnceUnderRandomFaults_Soak"},
+	{"The demo's calculator under faults", "Calculator_CountsExactlyOnceAcrossKills, TestCalculator_ExactlyOnceUnderRandomFaults_Soak, TestCalculator_RebuildRestoresHealth_Soak"},
 	{"`ops test`", "NoRoute_CopyEnforcesACLs, OpsTest_RemovesClusterAfterKill, OpsTest_RunsInParallel"},
 	{"Containers without a route to their addresses", "NoRoute_CopyEnforcesACLs, NoRoute_ExamplesNeedTheirACL, NoRoute_StackSurvivesRestarts"},
 	{"TypeScript and Python programs, topics with a client's credentials, and `pulumi import`", "Examples_PlatformAndApplication"},

@@ -1,6 +1,7 @@
 package opsconn
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"io"
@@ -28,16 +29,33 @@ type Metrics map[string]float64
 
 // Metrics scrapes a Prometheus endpoint on a machine. The address is host:port as seen from that machine.
 func (s *Session) Metrics(ctx context.Context, machine, address string) (Metrics, error) {
+	const path = "/metrics"
+	code, body, err := s.Get(ctx, machine, address, path)
+	if err != nil {
+		return nil, err
+	}
+	page := "http://" + address + path
+	if code != http.StatusOK {
+		return nil, fmt.Errorf("machine %s: %s returned HTTP status %d, expected 200", machine, page, code)
+	}
+	metrics, err := ParseMetrics(bytes.NewReader(body))
+	if err != nil {
+		return nil, fmt.Errorf("machine %s: %s: %w", machine, page, err)
+	}
+	return metrics, nil
+}
+
+// Get requests a path from a metrics server on a machine. It follows no redirect, and truncates the body one byte after 4 MiB.
+func (s *Session) Get(ctx context.Context, machine, address, path string) (code int, body []byte, err error) {
 	ctx, cancel := timeout.Limit(ctx, metricsTimeout)
 	defer cancel()
 	conn, err := s.Machine(ctx, machine)
 	if err != nil {
-		return nil, err
+		return 0, nil, err
 	}
-	page := "http://" + address + "/metrics"
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, page, nil)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+path, nil)
 	if err != nil {
-		return nil, fmt.Errorf("machine %s: invalid metrics address %q: %w", machine, address, err)
+		return 0, nil, fmt.Errorf("machine %s: invalid metrics address %q: %w", machine, address, err)
 	}
 	req.Header.Set("Accept", "text/plain;version=0.0.4")
 	client := &http.Client{
@@ -46,17 +64,13 @@ func (s *Session) Metrics(ctx context.Context, machine, address string) (Metrics
 	}
 	resp, err := client.Do(req)
 	if err != nil {
-		return nil, fmt.Errorf("machine %s: %w", machine, err)
+		return 0, nil, fmt.Errorf("machine %s: %w", machine, err)
 	}
 	defer resp.Body.Close()
-	if resp.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("machine %s: %s returned HTTP status %d, expected 200", machine, page, resp.StatusCode)
+	if body, err = io.ReadAll(io.LimitReader(resp.Body, metricsLimit+1)); err != nil {
+		return 0, nil, fmt.Errorf("machine %s: %s: %w", machine, req.URL, err)
 	}
-	metrics, err := ParseMetrics(resp.Body)
-	if err != nil {
-		return nil, fmt.Errorf("machine %s: %s: %w", machine, page, err)
-	}
-	return metrics, nil
+	return resp.StatusCode, body, nil
 }
 
 // ParseMetrics parses up to 4 MiB of metrics in the Prometheus text format.

@@ -33,7 +33,7 @@ func (r *Report) CrashLoops(ctx context.Context, s *opsconn.Session, found statu
 			if v.Component == inventory.KafkaService && found.Kafka != nil {
 				dirs, suspect = s.Cluster.Kafka.LogDirs(m.Name), suspect || v.Restarts > 0 && found.Kafka.Unresponsive(s.Cluster.Kafka.Brokers[m.Name])
 			}
-			if !m.Reachable || !suspect || slices.Contains(r.wrongMounts, m.Name) {
+			if !m.Reachable || !suspect || slices.Contains(r.wrongMounts, m.Name) || r.crashedJob(ctx, s, found, v) {
 				continue
 			}
 			cause := knownCause(ctx, s.On(m.Name), v.Unit)

@@ -59,6 +59,8 @@ type Report struct {
 	wrongMounts, fullDisks []string
 	// inactive lists the machines with a service that is stopped or still starting, and crashing those with one in a crash loop.
 	inactive, crashing []string
+	// diagnosedJobs lists the units of the crashed jobs that have a specific finding.
+	diagnosedJobs []string
 	// damaged lists the machines with a damaged file.
 	damaged []string
 	// blocked is the fix for the consequences of a broken connection or a frozen process. It is empty if there is neither.

@@ -10,8 +10,9 @@ import (
 
 // Services reports the unavailable services. changing is true if a run is in progress.
 func (r *Report) Services(found status.Status, changing bool) {
+	found = r.withoutDiagnosedJobs(found)
 	down := found.UnavailableServices()
-	if len(down) == 0 {
+	if len(down) == 0 && len(r.diagnosedJobs) == 0 {
 		r.add("cluster", "services", OK, "all declared services are running", "")
 		return
 	}

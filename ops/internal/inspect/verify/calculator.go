@@ -11,6 +11,7 @@ import (
 	"github.com/IBM/sarama"
 
 	"weir/ops/internal/components"
+	"weir/ops/internal/inspect/jobprobe"
 	"weir/ops/internal/inspect/verify/recount"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/ops/internal/topics/records"
@@ -58,7 +59,7 @@ func checkCalculator(ctx context.Context, c *checker, job inventory.Job, r *reco
 		return nil
 	}
 	r.fail(c.evalWatch(*w, limit)...)
-	c.recountAll(ctx, client, *w, r)
+	c.recountAll(ctx, client, w, r)
 	return w
 }
 
@@ -80,7 +81,7 @@ func (c *checker) evalWatch(w recount.Watch, limit time.Duration) (f []report.Fi
 
 // recountAll recounts each span and compares the result with the published totals. It recounts from the
 // calculator's first offset if those records are still retained and within recountLimit.
-func (c *checker) recountAll(ctx context.Context, client sarama.Client, w recount.Watch, r *recorder) {
+func (c *checker) recountAll(ctx context.Context, client sarama.Client, w *recount.Watch, r *recorder) {
 	good, bad, pages, whole := 0, 0, 0, 0
 	for _, p := range slices.Sorted(maps.Keys(w.Spans.ByPartition)) {
 		one := w.Spans.ByPartition[p]
@@ -93,9 +94,12 @@ func (c *checker) recountAll(ctx context.Context, client sarama.Client, w recoun
 			continue
 		}
 		r.setActivity("recounting %s-%d from offset %d to %d", w.Job.Topic, p, from, one.Until)
-		counted := recount.NewRecount()
+		counted, newest := recount.NewRecount(), time.Time{}
 		err := records.Range{Topic: w.Job.Topic, Partition: p, From: from, To: one.Until}.Read(ctx, client, func(m *sarama.ConsumerMessage) {
 			all.Add(string(m.Value))
+			if m.Timestamp.After(newest) {
+				newest = m.Timestamp
+			}
 			if m.Offset >= one.From {
 				counted.Add(string(m.Value))
 			}
@@ -114,9 +118,13 @@ func (c *checker) recountAll(ctx context.Context, client sarama.Client, w recoun
 			whole++
 		}
 		if diff != "" {
-			r.fail(c.jobFinding(w.Job, "totals that match an independent recount", "partition %d, offsets %d to %d: %s",
-				p, from, one.Until, diff))
+			f := c.jobFinding(w.Job, "totals that match an independent recount", "partition %d, offsets %d to %d: %s", p, from, one.Until, diff)
+			if w.Job.Kind == kindCalculator {
+				f.Next = "look for the cause with `ops job logs " + w.Job.Name + "`, then run " + jobprobe.Rebuild(w.Job)
+			}
+			r.fail(f)
 		}
+		w.Record(p, all.Good, isWhole, newest)
 		good, bad, pages = good+all.Good, bad+all.Bad, pages+len(all.Pages)
 	}
 	if w.ExpectsInput && w.Spans.Records() > 0 && good+bad == 0 {

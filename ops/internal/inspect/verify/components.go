@@ -49,7 +49,7 @@ func (x componentChecker) Settle(ctx context.Context, limit time.Duration, poll 
 
 func (x componentChecker) Stopped(ctx context.Context, job inventory.Job) []report.Finding {
 	states, _ := x.c.states(ctx, time.Time{}) // on error, the job is checked instead of skipped
-	if !isStopped(job, states) {
+	if !stopped(serviceOf(job, states)) {
 		return nil
 	}
 	return evalJob(x.c.cluster, job, states)

@@ -3,11 +3,11 @@ package verify
 import (
 	"context"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
 	"weir/ops/internal/components"
+	"weir/ops/internal/inspect/jobprobe"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/recount"
 	"weir/ops/internal/inspect/verify/report"
@@ -28,38 +28,52 @@ const (
 // web pages, and the published totals match an independent recount. The recount is exact for each partition and
 // page. It covers the records added by the latest publications, and all records since counting began if there
 // are at most 100,000 per partition. Spark and Go jobs that count the same topic must have equal totals at
-// equal offsets.
+// equal offsets. The files of producers and Go calculators must also allow a restart.
 func checkJobs(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("waiting for jobs to make progress")
-	states, err := c.states(ctx, time.Time{})
+	states, _ := c.states(ctx, time.Time{}) // fails only if the check has timed out
 	var wg sync.WaitGroup
 	watches := make([]*recount.Watch, len(c.cluster.Jobs))
 	for i, job := range c.cluster.Jobs {
-		if err == nil {
-			r.fail(evalJob(c.cluster, job, states)...)
-		}
-		if isStopped(job, states) {
+		r.fail(evalJob(c.cluster, job, states)...)
+		if stopped(serviceOf(job, states)) {
 			continue // further checks would only report the same failure
 		}
 		r.addMachines(job.Machine)
-		if c.passive {
-			continue
-		}
-		switch job.Kind {
-		case kindProducer:
-			wg.Go(func() { checkProducer(ctx, c, job, r) })
-		case kindCalculator:
-			wg.Go(func() { watches[i] = checkCalculator(ctx, c, job, r) })
-			wg.Go(func() { checkPage(ctx, c, job, r) })
-		default:
-			if components.JobsOf(job.Kind) != nil && job.SnapshotTopic != "" { // weir's own calculator rather than a user's program
-				wg.Go(func() { watches[i] = checkCalculator(ctx, c, job, r) })
-			}
-		}
+		wg.Go(func() { watches[i] = c.checkJob(ctx, job, r) })
 	}
 	wg.Wait()
 	c.compareEngines(ctx, watches, r)
-	r.summarize("%s running", phrase.Count(len(c.cluster.Jobs), "job"))
+	summary := phrase.Count(len(c.cluster.Jobs), "job") + " running"
+	if !c.passive {
+		var all recount.Evidence
+		for _, w := range watches {
+			if w != nil {
+				all.Add(w.Evidence)
+			}
+		}
+		summary += "; " + all.Summary(time.Now())
+	}
+	r.summarize("%s", summary)
+}
+
+// checkJob checks a job that was not stopped. It returns the observed snapshots, or nil if there are none.
+func (c *checker) checkJob(ctx context.Context, job inventory.Job, r *recorder) *recount.Watch {
+	if jobprobe.Supports(job) && c.checkJobFiles(ctx, job, r) || c.passive {
+		return nil
+	}
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	switch {
+	case job.Kind == kindProducer:
+		checkProducer(ctx, c, job, r)
+	case job.Kind == kindCalculator:
+		wg.Go(func() { checkPage(ctx, c, job, r) })
+		return checkCalculator(ctx, c, job, r)
+	case components.JobsOf(job.Kind) != nil && job.SnapshotTopic != "": // weir's own calculator rather than a user's program
+		return checkCalculator(ctx, c, job, r)
+	}
+	return nil
 }
 
 // evalJob checks the job's systemd unit.
@@ -90,14 +104,6 @@ func evalJob(c inventory.Cluster, job inventory.Job, states []status.Machine) []
 		}
 	}
 	return nil
-}
-
-// isStopped reports whether the job's unit was stopped cleanly.
-func isStopped(job inventory.Job, states []status.Machine) bool {
-	return slices.ContainsFunc(states, func(s status.Machine) bool {
-		u, ok := s.Service(job.Name)
-		return ok && s.Name == job.Machine && stopped(u)
-	})
 }
 
 // jobFinding returns a finding about a job on its machine.

@@ -274,6 +274,7 @@ func runAll(ctx context.Context, c *checker, all []check, chosen func(string) bo
 			results[i] = one.skipped("not selected")
 		case !one.of.in(c.cluster):
 			results[i] = one.skipped("no " + string(one.of) + " is declared")
+			results[i].Undeclared = true
 		default:
 			wg.Go(func() { results[i] = one.do(ctx, c) })
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/IBM/sarama"
 
+	"weir/jobs/kafkaclient"
 	"weir/jobs/popularity/snapshot"
 	"weir/ops/internal/topics/records"
 	"weir/provision/inventory"
@@ -48,6 +49,10 @@ type Watch struct {
 	Input        bounds
 	Spans        *spans
 	ExpectsInput bool
+	// Evidence covers the spans that were passed to Record.
+	Evidence Evidence
+	// topicID is the ID of the input topic, or empty if the brokers report none.
+	topicID string
 	// first holds, for each partition, the input offset covered by the latest snapshot that existed when the
 	// watch started.
 	first map[int32]int64
@@ -60,6 +65,9 @@ func (w *Watch) Follow(ctx context.Context, client sarama.Client, limit time.Dur
 	topic, err := ReadBounds(ctx, client, w.Job.SnapshotTopic)
 	if err != nil {
 		return err
+	}
+	if w.topicID, err = timeout.Bounded(ctx, func() (string, error) { return topicID(client, w.Job.Topic) }); err != nil {
+		return fmt.Errorf("topic %s: %w", w.Job.Topic, err)
 	}
 	consumer, err := sarama.NewConsumerFromClient(client)
 	if err != nil {
@@ -123,10 +131,26 @@ func (w *Watch) take(a *snapshot.Assembler, m *sarama.ConsumerMessage) error {
 	if err != nil {
 		return err
 	}
-	if next, complete := a.Add(message); complete && next.Topic == w.Job.Topic {
+	if next, complete := a.Add(message); complete && w.isInput(next.Position) {
 		w.Spans.add(next)
 	}
 	return nil
+}
+
+// isInput reports whether a snapshot belongs to the current input topic, rather than to a deleted one of the same name.
+func (w *Watch) isInput(p snapshot.Position) bool {
+	_, exists := w.Input.End[p.Partition]
+	return exists && p.Topic == w.Job.Topic && (p.TopicID == w.topicID || p.TopicID == "" || w.topicID == "")
+}
+
+// topicID queries a leader of the topic, because any other broker may be down.
+func topicID(client sarama.Client, name string) (string, error) {
+	leader, err := client.Leader(name, 0)
+	if err != nil {
+		return "", err
+	}
+	topic, err := kafkaclient.DescribeOn(leader, client.Config().Version, name)
+	return topic.ID, err
 }
 
 func (w *Watch) markFirst() {

@@ -138,3 +138,25 @@ func TestWatch_IgnoresTombstones(t *testing.T) {
 		}
 	})
 }
+
+func TestWatch_IgnoresSnapshotsOfDeletedTopic(t *testing.T) {
+	for _, c := range []struct {
+		name, current, published string
+		partition                int32
+		want                     int
+	}{
+		{"same id", "new", "new", 0, 1},
+		{"state from before topic ids", "new", "", 0, 1},
+		{"another id", "new", "old", 0, 0},
+		{"removed partition without ids", "", "", 4, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			w, p := watchOf(false, 0), at("s1", 100, 120)
+			w.topicID, p.TopicID, p.Partition = c.current, c.published, c.partition
+			all := messages(t, 0, p)
+			if err := foldAll(t, w, len(all), all...); err != nil || len(w.Spans.ByPartition) != c.want {
+				t.Errorf("%s: got %d spans and %v, want %d", c.name, len(w.Spans.ByPartition), err, c.want)
+			}
+		})
+	}
+}

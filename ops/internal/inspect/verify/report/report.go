@@ -70,6 +70,8 @@ type Result struct {
 	Summary string `json:"summary,omitempty"`
 	// Reason explains why the check was skipped.
 	Reason string `json:"reason,omitempty"`
+	// Undeclared is true if the check was skipped because the cluster does not have its component.
+	Undeclared bool `json:"-"`
 	// Machines lists the machines that have findings or, if there are no findings, the machines that were
 	// checked.
 	Machines []string `json:"machines"`

@@ -12,16 +12,24 @@ import (
 )
 
 // WriteTable writes the report as human-readable text: one line per check, followed by the findings and
-// evidence of each failed check.
+// evidence of each failed check. The checks of undeclared components share the last line.
 func WriteTable(w io.Writer, r Report, style table.Style) error { return write(w, r, style, false) }
 
-// WriteWide is like WriteTable, but includes the evidence of every check.
+// WriteWide is like WriteTable, but includes a line and the evidence for every check.
 func WriteWide(w io.Writer, r Report, style table.Style) error { return write(w, r, style, true) }
 
 func write(w io.Writer, r Report, style table.Style, wide bool) error {
 	var out strings.Builder
+	var undeclared []string
 	for _, c := range r.Checks {
-		writeCheck(&out, c, style, wide)
+		if c.Undeclared && !wide {
+			undeclared = append(undeclared, c.Name)
+		} else {
+			writeCheck(&out, c, style, wide)
+		}
+	}
+	if len(undeclared) > 0 {
+		fmt.Fprintf(&out, "%s  %s\n", sign(Skipped, style), style.Faint("not declared: "+strings.Join(undeclared, ", ")))
 	}
 	if out.Len() > 0 {
 		out.WriteString("\n")

@@ -120,3 +120,14 @@ func TestWriteTable_ToleratedFindingIsNotOK(t *testing.T) {
 		t.Errorf("got %q, %v; want a warning instead of ok", got, err)
 	}
 }
+
+func TestWriteTable_UndeclaredComponentsShareOneLine(t *testing.T) {
+	var out strings.Builder
+	err := WriteTable(&out, Report{Checks: []Result{
+		{Name: "hdfs", Outcome: Skipped, Undeclared: true}, {Name: "disk", Outcome: Skipped, Reason: "not selected"}, {Name: "spark", Outcome: Skipped, Undeclared: true},
+	}}, table.Style{})
+	const want = "skipped  disk                 not selected\nskipped  not declared: hdfs, spark\n\n"
+	if got := out.String(); err != nil || !strings.HasPrefix(got, want) || !strings.Contains(got, "3 skipped") {
+		t.Errorf("got %q and %v, want %q and 3 skipped checks", got, err, want)
+	}
+}

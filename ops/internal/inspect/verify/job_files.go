@@ -1,0 +1,83 @@
+package verify
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strings"
+	"time"
+
+	"weir/jobs/popularity/request"
+	"weir/ops/internal/inspect/jobprobe"
+	"weir/ops/internal/inspect/status"
+	"weir/ops/internal/inspect/verify/report"
+	"weir/provision/inventory"
+	"weir/provision/remote"
+)
+
+// jobStartGrace is the time in which a newly started calculator opens its state, or exits.
+const jobStartGrace = 8 * time.Second
+
+// checkJobFiles checks that a job can start again with its files. It reports whether it found a problem that has a fix, which makes
+// the job's other checks redundant.
+func (c *checker) checkJobFiles(ctx context.Context, job inventory.Job, r *recorder) (diagnosed bool) {
+	var problem jobprobe.Problem
+	var crashed bool
+	r.fail(c.settle(ctx, c.scaled(jobStartGrace), func(from time.Time) []report.Finding {
+		states, _ := c.states(ctx, from)
+		u := serviceOf(job, states)
+		if u.Load != "loaded" || u.Frozen() {
+			return nil // evalJob reports these
+		}
+		var err error
+		crashed = u.Down() || u.CrashLooping()
+		problem, err = jobprobe.Run(ctx, c.On(job.Machine), job, crashed)
+		if err == nil && problem.Fix == "" && u.Running() && job.Kind == kindCalculator && job.MetricsAddress != "" {
+			problem, err = c.queryState(ctx, job, r)
+			crashed = false
+		}
+		switch what := "the files of job " + job.Name; {
+		case remote.ForwardingDenied(err):
+			r.fail(report.Unsupported(job.Machine, what, "sshd refuses the tunnel", remote.AllowForwarding))
+		case err != nil:
+			return []report.Finding{report.Unchecked(job.Machine, what, err)}
+		}
+		return nil
+	})...)
+	if problem.Found == "" {
+		return false
+	}
+	f := c.jobFinding(job, "a job that can start with its files", "%s", problem.Found)
+	if problem.Fix != "" { // ops doctor reports the cause of a crash itself
+		f.Next, f.Cause, f.Persistent = problem.Fix, !crashed, !crashed
+	}
+	r.fail(f)
+	return problem.Fix != ""
+}
+
+// queryState has a running calculator compare its files with the data that it has written.
+func (c *checker) queryState(ctx context.Context, job inventory.Job, r *recorder) (jobprobe.Problem, error) {
+	const maxTextBytes = 1000
+	code, body, err := c.Get(ctx, job.Machine, job.MetricsAddress, request.StatePath)
+	text := remote.Plain(strings.TrimSpace(string(body[:min(len(body), maxTextBytes)])))
+	switch {
+	case err != nil, code == http.StatusOK:
+	case code == request.StatusDamaged:
+		return jobprobe.Problem{Found: "its state is damaged, and the totals are only in memory: " + text, Fix: jobprobe.Rebuild(job)}, nil
+	case code == http.StatusNotFound:
+		r.warn("the state of job " + job.Name + " was not checked, because its program is too old; `ops up` upgrades it")
+	default:
+		err = errors.New(text)
+	}
+	return jobprobe.Problem{}, err
+}
+
+// serviceOf returns the state of a job's unit, or the zero value if it is unknown.
+func serviceOf(job inventory.Job, states []status.Machine) status.Service {
+	for _, s := range states {
+		if u, ok := s.Service(job.Name); ok && s.Name == job.Machine {
+			return u
+		}
+	}
+	return status.Service{}
+}
