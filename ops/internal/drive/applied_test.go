@@ -38,7 +38,7 @@ func parsed(t *testing.T, s *drive.Stack) stack.Config {
 // false, the update stored no record, as with earlier versions.
 func appliedStack(t *testing.T, recorded bool) *drive.Stack {
 	p := newProject(t)
-	write(t, p.StackFile("demo"), appliedFile)
+	write(t, p.StackFile("demo"), sharedSaltLine(t)+appliedFile)
 	write(t, filepath.Join(p.Root, "shop.yaml"), "topics: [{name: orders, config: {retention.ms: 9223372036854775807}}]\n")
 	var record stack.Record
 	s, _ := newStack(t, p, func(ctx *pulumi.Context) error {

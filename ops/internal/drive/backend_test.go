@@ -15,7 +15,7 @@ import (
 // clone simulates a teammate's clone, with the version-controlled files and the passphrase.
 func clone(t *testing.T, p drive.Project) drive.Project {
 	t.Helper()
-	other := newProject(t)
+	other := newProjectWithoutKeys(t)
 	for _, file := range []string{"Pulumi.yaml", "Pulumi.demo.yaml", ".weir/passphrase"} {
 		text, err := os.ReadFile(filepath.Join(p.Root, file))
 		if err != nil {
@@ -30,7 +30,7 @@ func clone(t *testing.T, p drive.Project) drive.Project {
 // teammate.
 func testMoveTo(t *testing.T, to string) {
 	t.Helper()
-	p := newProject(t)
+	p := newProjectWithoutKeys(t)
 	s, _ := newStack(t, p, declare)
 	if _, err := s.Up(t.Context(), nil); err != nil {
 		t.Fatal(err)
@@ -70,7 +70,7 @@ func TestMove_ToSharedDirectory(t *testing.T) {
 // Pulumi.yaml names one backend for all stacks, so stacks that already share it must move together.
 func TestMove_IncludesOtherStacksInBackend(t *testing.T) {
 	p, first, second := newProject(t), "file://"+t.TempDir(), "file://"+t.TempDir()
-	write(t, p.StackFile("other"), "config:\n  weir:cluster: {name: demo}\n")
+	write(t, p.StackFile("other"), sharedSaltLine(t)+"config:\n  weir:cluster: {name: demo}\n")
 	other := func() *drive.Stack {
 		s, err := drive.New(p, "other", declare, func(string) {})
 		if err != nil {
@@ -123,7 +123,7 @@ func TestSharedDirectory_InheritsGroupPermissions(t *testing.T) {
 			if err := os.Chmod(dir, c.root&0o777|map[bool]os.FileMode{true: os.ModeSetgid}[c.root > 0o777]); err != nil {
 				t.Fatal(err)
 			}
-			p := newProject(t)
+			p := newProjectWithoutKeys(t)
 			write(t, filepath.Join(p.Root, "Pulumi.yaml"), "name: weir\nruntime: go\nbackend: {url: 'file://"+dir+"'}\n")
 			s, _ := newStack(t, p, declare)
 			if _, err := s.Up(t.Context(), nil); err != nil {
@@ -151,7 +151,7 @@ func TestEnvironment_AppliesUnlessProjectOverrides(t *testing.T) {
 	shared := t.TempDir()
 	t.Setenv("PULUMI_BACKEND_URL", "file://"+shared)
 	t.Setenv("PULUMI_CONFIG_PASSPHRASE", "of the team")
-	p, err := drive.Find(newProject(t).Root)
+	p, err := drive.Find(newProjectWithoutKeys(t).Root)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -177,7 +177,7 @@ func TestEnvironment_AppliesUnlessProjectOverrides(t *testing.T) {
 	if changes, err := s.Plan(t.Context(), nil); err != nil || changes.Any() {
 		t.Errorf("in a pipeline: got %v, %v, want no change", changes, err)
 	}
-	stranger := newProject(t)
+	stranger := newProjectWithoutKeys(t)
 	write(t, stranger.StackFile("demo"), "encryptionsalt: v1:cVRyPCy1VPs=:v1:1xQhqTGZyQWXRhTu:sUvYhwCTzQUCnpBlDVXZzhEvAwEZ5g==\nconfig:\n  weir:cluster: {name: demo}\n")
 	if stranger, err = drive.Find(stranger.Root); err != nil {
 		t.Fatal(err)
@@ -191,11 +191,11 @@ func TestEnvironment_AppliesUnlessProjectOverrides(t *testing.T) {
 	}
 
 	t.Setenv("PULUMI_BACKEND_URL", "file:///elsewhere/.weir/state") // as printed by ops stack env for another project
-	if other, err := drive.Find(newProject(t).Root); err != nil || !strings.HasPrefix(other.BackendURL("demo"), "file://"+other.Root[:1]) || strings.Contains(other.BackendURL("demo"), "elsewhere") {
+	if other, err := drive.Find(newProjectWithoutKeys(t).Root); err != nil || !strings.HasPrefix(other.BackendURL("demo"), "file://"+other.Root[:1]) || strings.Contains(other.BackendURL("demo"), "elsewhere") {
 		t.Errorf("another project's state counts here: %s, %v", other.BackendURL("demo"), err)
 	}
 	t.Setenv("PULUMI_BACKEND_URL", "s3://ours")
-	own := newProject(t)
+	own := newProjectWithoutKeys(t)
 	s, _ = newStack(t, own, declare)
 	if _, err := s.Up(t.Context(), nil); err != nil {
 		t.Fatal(err)

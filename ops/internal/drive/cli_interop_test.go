@@ -27,7 +27,7 @@ func userCLI(t *testing.T, p drive.Project) *cli.CLI {
 
 // ops and the pulumi CLI must be able to operate on the same state.
 func TestState_Interoperates_WithPulumi(t *testing.T) {
-	p := newProject(t)
+	p := newProjectWithoutKeys(t)
 	pulumi := userCLI(t, p)
 	s, _ := newStack(t, p, declare)
 	for range 2 {

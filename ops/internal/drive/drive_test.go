@@ -11,9 +11,11 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
+	"github.com/pulumi/pulumi/pkg/v3/secrets/passphrase"
 	"github.com/pulumi/pulumi/sdk/v3/go/auto/events"
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 
@@ -22,12 +24,42 @@ import (
 	"weir/ops/internal/drive/statestore"
 )
 
-// newProject creates a project in a directory whose name needs quoting.
+const (
+	sharedPassphrase = "shared by the tests"
+	demoFile         = "config:\n  # kept\n  weir:cluster: {name: demo}\n"
+)
+
+var sharedSalt = sync.OnceValues(func() (string, error) {
+	salt, _, err := passphrase.NewPassphraseSecretsManager(sharedPassphrase)
+	return salt, err
+})
+
+// sharedSaltLine returns the first line for a stack file in a project from [newProject].
+func sharedSaltLine(t *testing.T) string {
+	t.Helper()
+	salt, err := sharedSalt()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return "encryptionsalt: " + salt + "\n"
+}
+
+// newProject creates a project with the shared passphrase and salt, because deriving a key takes a second. Pulumi caches
+// keys by salt only, so any passphrase would match. Tests of passphrases and salts must use [newProjectWithoutKeys].
 func newProject(t *testing.T) drive.Project {
+	t.Helper()
+	p := newProjectWithoutKeys(t)
+	write(t, p.PassphraseFile(), sharedPassphrase+"\n")
+	write(t, p.StackFile("demo"), sharedSaltLine(t)+demoFile)
+	return p
+}
+
+// newProjectWithoutKeys creates a project that has never run, in a directory whose name needs quoting.
+func newProjectWithoutKeys(t *testing.T) drive.Project {
 	t.Helper()
 	root := filepath.Join(t.TempDir(), "a project with spaces")
 	write(t, filepath.Join(root, "Pulumi.yaml"), "name: weir\nruntime: go\nmain: .\noptions: {refresh: always}\n")
-	write(t, filepath.Join(root, "Pulumi.demo.yaml"), "config:\n  # kept\n  weir:cluster: {name: demo}\n")
+	write(t, filepath.Join(root, "Pulumi.demo.yaml"), demoFile)
 	return drive.Project{Root: root}
 }
 
@@ -58,7 +90,7 @@ func declare(ctx *pulumi.Context) error {
 }
 
 func TestStack_Lifecycle(t *testing.T) {
-	p := newProject(t)
+	p := newProjectWithoutKeys(t)
 	s, _ := newStack(t, p, declare)
 	ctx := t.Context()
 	if _, err := s.Cluster(ctx); !errors.Is(err, drive.ErrNoStack) {
@@ -120,7 +152,7 @@ func TestStack_Lifecycle(t *testing.T) {
 
 // A teammate has the stack file from version control, but no .weir directory.
 func TestClone_ReportsMissingStateAndKeys(t *testing.T) {
-	p := newProject(t)
+	p := newProjectWithoutKeys(t)
 	write(t, p.StackFile("demo"), "encryptionsalt: v1:abc=:v1:def:ghi\nconfig:\n  weir:cluster: {name: demo}\n")
 	s, _ := newStack(t, p, declare)
 	_, cluster := s.Cluster(t.Context())
@@ -143,7 +175,7 @@ func TestClone_ReportsMissingStateAndKeys(t *testing.T) {
 func TestStack_WorksWithoutCLI(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
 	t.Setenv("HOME", t.TempDir()) // the CLI would be installed under HOME
-	p := newProject(t)
+	p := newProjectWithoutKeys(t)
 	s, _ := newStack(t, p, func(ctx *pulumi.Context) error {
 		ctx.Export("cluster", pulumi.String(`{"name":"demo","machines":[{"name":"a","address":"10.0.0.1","host":{"name":"a"}}]}`))
 		return nil
@@ -169,7 +201,7 @@ func TestStack_WorksWithoutCLI(t *testing.T) {
 // A regenerated stack file has no salt. If it got a different salt than the state, the engine would derive two
 // keys at every start.
 func TestPlan_CopiesSaltFromState(t *testing.T) {
-	p := newProject(t)
+	p := newProjectWithoutKeys(t)
 	s, _ := newStack(t, p, declare)
 	if _, err := s.Up(t.Context(), nil); err != nil {
 		t.Fatal(err)
@@ -202,7 +234,7 @@ func TestStack_OperationsWorkOnEmptyState(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := newProject(t)
+			p := newProjectWithoutKeys(t)
 			write(t, stateFile(p), `{"version":3,"checkpoint":{"stack":"organization/weir/demo"}}`)
 			s, _ := newStack(t, p, declare)
 			if err := op(s); err != nil {
@@ -414,7 +446,7 @@ func TestUp_ReportsInterruptedRun(t *testing.T) {
 }
 
 func TestUp_ReportsKilledEngine(t *testing.T) {
-	p := newProject(t)
+	p := newProjectWithoutKeys(t)
 	write(t, p.StackFile("demo"), "secretsprovider: awskms://a-key\n") // forces the use of the CLI
 	engine := filepath.Join(p.Root, "bin", "pulumi")
 	write(t, engine, "#!/bin/sh\nkill -KILL $$\n")

@@ -15,7 +15,7 @@ import (
 // includingStack returns a stack with a secret and an included file. Its program fails unless it receives both.
 func includingStack(t *testing.T) (*drive.Stack, pulumi.RunFunc) {
 	p := newProject(t)
-	write(t, p.StackFile("demo"), "config:\n  weir:cluster: {name: demo, include: [teams/shop.yaml]}\n")
+	write(t, p.StackFile("demo"), sharedSaltLine(t)+"config:\n  weir:cluster: {name: demo, include: [teams/shop.yaml]}\n")
 	write(t, filepath.Join(p.Root, "teams", "shop.yaml"), "topics: [{name: orders}]\n")
 	program := func(ctx *pulumi.Context) error {
 		cluster, _ := ctx.GetConfig("weir:cluster")

@@ -92,7 +92,7 @@ func TestCompressedState_NotTreatedAsMissing(t *testing.T) {
 
 // The Pulumi CLI backs up the state after each operation, and users rely on those backups.
 func TestUp_LeavesStateBackup(t *testing.T) {
-	p := newProject(t)
+	p := newProjectWithoutKeys(t)
 	p.Root = filepath.Join(p.Root, "history", "kafka")
 	write(t, filepath.Join(p.Root, "Pulumi.yaml"), "name: weir\nruntime: go\n")
 	write(t, p.StackFile("demo"), "config:\n  weir:cluster: {name: demo}\n")

@@ -44,7 +44,7 @@ func TestReverts_SharedState(t *testing.T) {
 
 	first := newProject(t)
 	write(t, first.Root+"/Pulumi.yaml", "name: weir\nruntime: go\nbackend: {url: 'file://"+t.TempDir()+"'}\n")
-	write(t, first.StackFile("demo"), "config:\n  weir:cluster: {name: demo, topics: [{name: orders, config: {retention.ms: 604800000}}]}\n")
+	write(t, first.StackFile("demo"), sharedSaltLine(t)+"config:\n  weir:cluster: {name: demo, topics: [{name: orders, config: {retention.ms: 604800000}}]}\n")
 	git(t, first, "init", "--quiet", "--initial-branch=main")
 	up(first)
 	git(t, first, "add", "Pulumi.yaml", "Pulumi.demo.yaml")
@@ -79,7 +79,7 @@ func TestReverts_SharedState(t *testing.T) {
 
 // The stack's directory is accessed only through the Pulumi CLI, like a bucket.
 func TestReverts_ComparesSecretsOfRemoteBackend_WithPulumi(t *testing.T) {
-	p := newProject(t)
+	p := newProjectWithoutKeys(t)
 	s, _ := newStack(t, p, declare)
 	if _, err := s.Up(t.Context(), nil); err != nil { // creates the stack
 		t.Fatal(err)

@@ -69,7 +69,7 @@ func TestSharedStateInS3_Soak(t *testing.T) {
 	testMoveTo(t, url)
 
 	// Test locks: first one held by a teammate's run, then one left by a dead run.
-	p := newProject(t)
+	p := newProjectWithoutKeys(t)
 	write(t, filepath.Join(p.Root, "Pulumi.yaml"), "name: weir\nruntime: go\nbackend: {url: '"+url+"'}\n")
 	s, _ := newStack(t, p, declare)
 	if _, err := s.Up(t.Context(), nil); err != nil {

@@ -67,7 +67,7 @@ func TestSetSecret_PreservesRestOfFile(t *testing.T) {
 		"without config":         {"# ours\n", "# ours\nconfig:\n"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := newProject(t)
+			p := newProjectWithoutKeys(t)
 			write(t, p.StackFile("demo"), c.file)
 			s, _ := newStack(t, p, declare)
 			for _, key := range []string{"sudoPassword", "password.shop", "password.shop"} {
@@ -84,7 +84,7 @@ func TestSetSecret_PreservesRestOfFile(t *testing.T) {
 }
 
 func TestFirstRun_OnlyAddsSalt(t *testing.T) {
-	p := newProject(t)
+	p := newProjectWithoutKeys(t)
 	write(t, p.StackFile("demo"), handwritten)
 	s, _ := newStack(t, p, declare)
 	if _, err := s.Plan(t.Context(), nil); err != nil {
@@ -98,7 +98,7 @@ func TestFirstRun_OnlyAddsSalt(t *testing.T) {
 
 // Two clones each set their first secret, so their stack files get different salts, and a merge keeps only one.
 func TestSecrets_ReportsThoseWithDifferentSalt(t *testing.T) {
-	p := newProject(t)
+	p := newProjectWithoutKeys(t)
 	if err := p.Prepare(); err != nil {
 		t.Fatal(err)
 	}
@@ -135,7 +135,7 @@ func TestSecrets_ReportsThoseWithDifferentSalt(t *testing.T) {
 
 // The state and a secret were encrypted with a passphrase that is no longer available.
 func TestResetSecrets_RecoversFromLostPassphrase(t *testing.T) {
-	p := newProject(t)
+	p := newProjectWithoutKeys(t)
 	lost := config.NewSymmetricCrypterFromPassphrase("lost", []byte("8 bytes!"))
 	encrypt := func(text string) string {
 		value, err := lost.EncryptValue(t.Context(), text)

@@ -13,7 +13,7 @@ import (
 )
 
 func TestSelected_FollowsStackSelect_WithPulumi(t *testing.T) {
-	p, home := newProject(t), t.TempDir()
+	p, home := newProjectWithoutKeys(t), t.TempDir()
 	if err := p.Prepare(); err != nil {
 		t.Fatal(err)
 	}
