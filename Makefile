@@ -18,13 +18,15 @@ ALL_ARCHS := amd64 arm64
 ARCHS := $(ALL_ARCHS)
 JOBS  := ./jobs/cmd/...
 SPARK_JOB := bin/jobs/weir-popularity-spark.jar
-LINT  := go tool -modfile=.ci/tools/lint/go.mod
-# All packages except those whose tests need containers.
-UNIT   = $(shell go list ./... | grep -v '^weir/testenv')
+# Tools start with `go run`, because `go tool` ignores the build flags below, and would recompile the standard library.
+LINT  := go run -modfile=.ci/tools/lint/go.mod
+GOTESTSUM := $(LINT) gotest.tools/gotestsum
+# All packages except those whose tests need containers, and the simulator, which has its own target.
+UNIT   = $(shell go list ./... | grep -v -e '^weir/testenv' -e '^weir/ops/internal/simulator$$')
 # The tests among them that the suites pulumi, browser, jvm and root run.
 IN_SUITES := _With(Pulumi|Chromium|JVM|Root)$$
 # gotestsum lists the skipped tests with their reasons, and records test durations in bin/times.
-GOTEST = $(LINT) gotestsum --format-hide-empty-pkg --jsonfile-timing-events bin/times/$@.json
+GOTEST = $(GOTESTSUM) --format-hide-empty-pkg --jsonfile-timing-events bin/times/$@.json
 # The check target runs go vet. Omitting debug symbols halves the link time.
 QUICK := -vet=off -ldflags '-s -w'
 # Run two packages per CPU, because many tests spend their time waiting.
@@ -42,7 +44,7 @@ MAKEFLAGS += --no-print-directory
 USED_ARCHS = $(sort $(shell go env GOHOSTARCH; { cat Pulumi.*.yaml; ls bin/jobs; } 2>/dev/null | grep -oE 'amd64|arm64'))
 # $(call packages,PATTERN) lists the packages with a test file that matches PATTERN.
 packages = $(sort $(dir $(shell grep -rl '$(1)' --include='*_test.go' ./infra ./provision ./jobs ./ops ./testenv)))
-slowest = echo "slowest tests:" && cat $(1:%=bin/times/%.json) | $(LINT) gotestsum tool slowest --threshold 10s --num 25
+slowest = echo "slowest tests:" && cat $(1:%=bin/times/%.json) | $(GOTESTSUM) tool slowest --threshold 10s --num 25
 # DELETE_DATA must name the stack, so that a value left in the environment or in the
 # shell history cannot delete another stack's data.
 delete = $(if $(DELETE_DATA),$(if $(filter $(STACK),$(DELETE_DATA)),--yes-delete-data,\
@@ -110,7 +112,7 @@ down: programs ## remove the stack and its resources (YES=1 skips the prompt; DE
 check: shellcheck ## run the linters: formatting, vet, staticcheck, ShellCheck and the import rules
 	@files=$$(gofmt -l .); test -z "$$files" || { echo "unformatted files; run gofmt -w on:" $$files >&2; exit 1; }
 	go vet -tags soak,integration ./...
-	$(LINT) staticcheck -tags soak,integration $$(go list -tags integration ./... | grep -v '^weir/infra/weir') # infra/weir is generated
+	$(LINT) honnef.co/go/tools/cmd/staticcheck -tags soak,integration $$(go list -tags integration ./... | grep -v '^weir/infra/weir') # infra/weir is generated
 	go build -C .ci/tools/lint -o ../../../bin/imports ./imports && GOFLAGS="$(GOFLAGS) -tags=soak" bin/imports ./...
 	cd .ci/tools/lint && go test -count 1 ./... # the test cache ignores changes outside that module
 	go test -C .ci/tools/package $(QUICK) ./sbom
@@ -154,29 +156,25 @@ EXPOSED  := hdfs inventory kafka kafka/access kafka/cluster monitoring preflight
 SAMPLE ?= 100
 SEEDS  ?= 300
 SEED   ?= 1
-# The searches, and the simulator's slowest fixed tests. The names are exact, because the target unit skips them in every package.
-SIMULATED := Faults Hazards Interruptions Outages Random Regressions Random_SameSeedGivesSameTrace Rebuild Rebuild_NextRunEndsIt \
-  Repair_ResumesAfterEachKill FullDisk_Interrupted Batches_SixtyBrokersInThreeRacks Batches_QuorumMembersRestartIndividually \
-  Batches_AssignmentChangesWhileTheGateWaits Batches_Procedures \
-  Enumeration Restore_EqualsSourceAtAnyTime AppendPlain_MatchesStrconv
-# The packages of the last three.
-SEARCHES := ./provision/kafka/procedure/quorum ./jobs/backup/restore ./jobs/behavior
-IN_SIMULATE := ^Test($(subst $() ,|,$(SIMULATED)))$$
+# The long tests outside the simulator, and their packages. The names are exact, because the target unit skips them in every package.
+LONG_TESTS    := Enumeration Restore_EqualsSourceAtAnyTime AppendPlain_MatchesStrconv Crash_MillionPages
+LONG_PACKAGES := ./provision/kafka/procedure/quorum ./jobs/backup/restore ./jobs/behavior ./jobs/popularity
+IN_SIMULATE := ^Test($(subst $() ,|,$(LONG_TESTS)))$$
 
-simulate: ## run the long searches, and interrupt the procedures in the simulator (one in SAMPLE=100 interruptions, SEEDS=300 random scenarios from SEED=1; SCENARIO replays one)
+simulate: ## run the simulator's tests, and the long searches and crash tests (one in SAMPLE=100 interruptions, SEEDS=300 random scenarios from SEED=1; SCENARIO replays one)
 	go test $(QUICK) -count 1 -timeout 0 -v ./ops/internal/simulator \
-	  $(if $(SCENARIO),-run TestReplay -scenario '$(SCENARIO)',-run '$(IN_SIMULATE)' -sample $(SAMPLE) -seeds $(SEEDS) -first-seed $(SEED))
-	$(if $(SCENARIO),,go test $(QUICK) -timeout 20m -run '$(IN_SIMULATE)' $(SEARCHES))
+	  $(if $(SCENARIO),-run TestReplay -scenario '$(SCENARIO)',-sample $(SAMPLE) -seeds $(SEEDS) -first-seed $(SEED))
+	$(if $(SCENARIO),,go test $(QUICK) -timeout 20m -run '$(IN_SIMULATE)' $(LONG_PACKAGES))
 
 apidiff: ## check that the public packages are compatible with the latest release; needs the full Git history
 	go build -C .ci/tools/lint -o ../../../bin/apidiff ./apidiff
 	bin/apidiff -pinned '$(EXPOSED:%=weir/provision/%)' $(RELEASED) $(PUBLIC:%=weir/%)
 
 actionlint: ## check the GitHub workflows
-	go tool -modfile=.ci/tools/actionlint/go.mod actionlint
+	go run -modfile=.ci/tools/actionlint/go.mod github.com/rhysd/actionlint/cmd/actionlint
 
 vulncheck: ## check ops and the jobs for known vulnerabilities; needs access to Go's vulnerability database
-	go tool -modfile=.ci/tools/govulncheck/go.mod govulncheck ./ops $(JOBS)
+	go run -modfile=.ci/tools/govulncheck/go.mod golang.org/x/vuln/cmd/govulncheck ./ops $(JOBS)
 
 # The two parts run in turn, because containers share one CPU weight, and the unit tests can starve a cluster for minutes.
 test: ## run the unit tests, and the end-to-end test of the article's cluster in containers
@@ -240,7 +238,7 @@ suite-machines: export WEIR_E2E_BARE_SUBNET := 172.30.79.0/24
 suite-article suite-smoke: export WEIR_SLOW := 3
 suite-%: bin/e2e.test
 	@$(start) WEIR_E2E_STACK=$(E2E_STACK) WEIR_E2E_BARE=e2e-$*-bare $(GOTEST) --format testname --raw-command -- \
-	  go -C testenv/e2e tool test2json -t -p e2e ../../bin/e2e.test -test.v=test2json -test.timeout 60m -test.run '(?i)^Test$*$$/(${subst /,)/(,${SCENARIO}})'
+	  go -C testenv/e2e run cmd/test2json -t -p e2e ../../bin/e2e.test -test.v=test2json -test.timeout 60m -test.run '(?i)^Test$*$$/(${subst /,)/(,${SCENARIO}})'
 
 # These suites consist of other packages' tests, which need containers, the Pulumi CLI, Chromium, a JVM or root.
 suite-testenv: TESTS = -run '$(SCENARIO)' $(shell go list ./testenv/... | grep -v '^weir/testenv/e2e')

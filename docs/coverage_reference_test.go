@@ -135,8 +135,6 @@ type testIndex struct {
 	suite, shard map[string]string
 	// ciTargets and ciSuites are the make targets and the suites that .ci/run runs.
 	ciTargets, ciSuites []string
-	// simulated lists the tests that `make simulate` runs instead of `make test`, without their prefix.
-	simulated []string
 }
 
 func indexTests(t *testing.T) testIndex {
@@ -148,7 +146,6 @@ func indexTests(t *testing.T) testIndex {
 		shard:     sections(read(t, "../.ci/shards"), `^([a-z0-9-]+):`, `^ .* (Test\w+)$`),
 		ciTargets: submatches(`(?m)^timed make ([a-z0-9 ]+)`, run),
 		ciSuites:  submatches(`(?m)^timed make e2e SUITE=('[^']+'|\w+)`, run),
-		simulated: submatches(`(?m)^SIMULATED := ((?:.*\\\n)*.*)`, makefile),
 	}
 	for suite, target := range sections(makefile, `^([a-z0-9%-]+):`, `^\t@\$\(MAKE\) .*\bsuite-(\w+)`) {
 		if slices.Contains(index.ciTargets, target) {
@@ -215,11 +212,7 @@ func (x testIndex) locate(t *testing.T, name string) (where string, inCI bool) {
 	case suite != "":
 		return "`SUITE=" + suite + "`", slices.Contains(x.ciSuites, suite)
 	case filepath.Base(filepath.Dir(files[0])) == "simulator":
-		target := "test"
-		if slices.Contains(x.simulated, strings.TrimPrefix(test, "Test")) {
-			target = "simulate"
-		}
-		return "simulator", slices.Contains(x.ciTargets, target)
+		return "simulator", slices.Contains(x.ciTargets, "simulate")
 	}
 	t.Errorf("%s belongs to no suite or shard, and is not a test of the simulator", test)
 	return "", false
