@@ -82,6 +82,20 @@ provider:
   listMode: lax
   deny:
     weir/infra/provider: only ops/internal/drive, ops/main.go and the simulator may embed the provider
+checks:
+  files:
+    - "**/ops/internal/components/**"
+    - "!**/ops/internal/components/*/*cmd/*.go"
+    - "**/ops/internal/inspect/{describe,doctor,status,verify}/**"
+    - "**/ops/internal/opsconn/**"
+  listMode: lax
+  # drive/state only parses the state file.
+  allow: [weir/ops/internal/drive/state$]
+  deny:
+    weir/ops/internal/app: checks must not link the Pulumi engine; put a component's commands in its package NAMEcmd
+    weir/ops/internal/drive: checks must not link the Pulumi engine
+    weir/infra: checks must not link the Pulumi engine
+    github.com/pulumi: checks must not link the Pulumi engine
 simulator:
   files: ["**/*.go", "!**/ops/internal/simulator/**", "!$test"]
   listMode: lax

@@ -19,7 +19,8 @@
 //  5. Implement component.Server in infra/internal/component/NAME. Name its resources with Declaration.Name, and give them
 //     Declaration.Options. List the server in infra/internal/catalog.
 //  6. Create ops/internal/components/NAME, with a Descriptor function for the check, the rolling restart and the other parts
-//     that apply, and a Status type with its Query. List the descriptor in ops/internal/components.
+//     that apply, and a Status type with its Query. List the descriptor in ops/internal/components. Put any commands in
+//     the subpackage NAMEcmd, and list them in ops/internal/root/groups.go.
 //  7. Add the status field and its section to ops/internal/inspect/status/components.go. In
 //     ops/internal/inspect/verify/run_test.go, add the check's name, and add the component to the unreachable cluster.
 //  8. Regenerate the golden files and docs/reference.

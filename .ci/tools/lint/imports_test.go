@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -45,6 +46,11 @@ func TestImportRules_RejectViolations(t *testing.T) {
 		{"ops may import provision", "ops/a.go", "weir/provision/b", true},
 		{"ops may not import the provider", "ops/a.go", "weir/infra/provider", false},
 		{"ops may not import testenv", "ops/a/a.go", "weir/testenv", false},
+		{"a check may not import app", "ops/internal/inspect/verify/a.go", "weir/ops/internal/app", false},
+		{"a check may not import the engine", "ops/internal/inspect/status/a.go", "weir/ops/internal/drive", false},
+		{"a check may parse the state", "ops/internal/inspect/status/a.go", "weir/ops/internal/drive/state", true},
+		{"a component's checks may not import app", "ops/internal/components/a/a.go", "weir/ops/internal/app", false},
+		{"a component's commands may import app", "ops/internal/components/a/acmd/a.go", "weir/ops/internal/app", true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			out, err := depguard(t, tool, c.file, c.imports)
@@ -52,6 +58,24 @@ func TestImportRules_RejectViolations(t *testing.T) {
 				t.Errorf("%s imports %s: denied %v, want %v\n%s(error %v)", c.file, c.imports, denied, !c.allowed, out, err)
 			}
 		})
+	}
+}
+
+// The import rules cover only direct imports.
+func TestRace_DoesNotCompilePulumi(t *testing.T) {
+	list := exec.Command("make", "-s", "-C", "../../..", "--eval", "race-deps: ; go list -deps -test $(RACE)", "race-deps")
+	out, err := list.CombinedOutput()
+	if err != nil {
+		t.Fatalf("list the dependencies: %v\n%s", err, out)
+	}
+	for name, want := range map[string]bool{
+		"weir/ops/internal/inspect/verify":          true,
+		"github.com/pulumi/pulumi/sdk/v3/go/pulumi": false,
+		"github.com/pulumi/pulumi/pkg/v3/engine":    false,
+	} {
+		if got := slices.Contains(strings.Fields(string(out)), name); got != want {
+			t.Errorf("make race compiles %s: got %t, want %t", name, got, want)
+		}
 	}
 }
 

@@ -10,7 +10,6 @@ import (
 	"weir/ops/internal/exit"
 	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
-	"weir/provision/kafka"
 	"weir/provision/kafka/client/adminapi"
 	"weir/provision/remote"
 	"weir/provision/remote/timeout"
@@ -69,9 +68,6 @@ func (a *App) logins(ctx context.Context) (map[string]adminapi.Login, error) {
 	return logins, err
 }
 
-// AdminFeatures are the Kafka features required by the topic, group and config commands.
-const AdminFeatures = kafka.ReplicaMoves
-
 // WithSession opens a session and calls do with a context that times out after limit. The timeout restarts
 // after each prompt.
 func (a *App) WithSession(ctx context.Context, limit time.Duration, do func(context.Context, *opsconn.Session) error) error {
@@ -80,7 +76,7 @@ func (a *App) WithSession(ctx context.Context, limit time.Duration, do func(cont
 		return err
 	}
 	defer s.Close()
-	if err := s.RequireFeature(AdminFeatures); err != nil {
+	if err := s.RequireFeature(opsconn.AdminFeatures); err != nil {
 		return err
 	}
 	bounded, cancel := a.withTimeout(ctx, limit)

@@ -108,7 +108,7 @@ func (a *App) Unfinished(ctx context.Context, s *opsconn.Session) procedure.Obse
 
 // queryFacts adds the quorum, the reassignments, the restores and the rebuilds to f. It omits facts that the cluster does not report.
 func queryFacts(ctx context.Context, s *opsconn.Session, f *procedure.Facts) {
-	if f.Quorum = s.Quorum(ctx).Quorum; s.RequireFeature(AdminFeatures) == nil && (f.Quorum != nil || !s.IsKRaft()) {
+	if f.Quorum = s.Quorum(ctx).Quorum; s.RequireFeature(opsconn.AdminFeatures) == nil && (f.Quorum != nil || !s.IsKRaft()) {
 		f.Reassignments, _ = s.Reassignments(ctx)
 		if view, err := s.AnyMetadata(ctx); err == nil && len(view.Brokers) > 0 {
 			f.Restoring, _ = s.Restoring(ctx, view.AnyBroker(-1), view.TopicNames())

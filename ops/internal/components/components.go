@@ -1,5 +1,8 @@
 // Package components lists the optional components for the ops commands. Each subpackage contains all the code that
 // the commands need for one component.
+//
+// The health checks import these packages, which therefore must not import package app, because it links the Pulumi
+// engine. A component's own commands are in a separate package, such as backup/backupcmd, which package root lists.
 package components
 
 import (

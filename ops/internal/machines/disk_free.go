@@ -77,7 +77,7 @@ func (a commands) free(ctx context.Context, name string, consent *app.Consent) e
 	if err != nil {
 		return exit.Usage(err)
 	}
-	if err := s.RequireFeature(app.AdminFeatures); err != nil {
+	if err := s.RequireFeature(opsconn.AdminFeatures); err != nil {
 		return err
 	}
 	if err := a.Unfinished(ctx, s).Check(procedure.DiskRepair); err != nil {

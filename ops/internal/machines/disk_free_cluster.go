@@ -56,7 +56,7 @@ func (a commands) freeCluster(ctx context.Context, f clusterFlags, consent *app.
 		return err
 	}
 	defer s.Close()
-	if err := s.RequireFeature(app.AdminFeatures); err != nil {
+	if err := s.RequireFeature(opsconn.AdminFeatures); err != nil {
 		return err
 	}
 	if err := a.Unfinished(ctx, s).Check(procedure.DiskRepair); err != nil {

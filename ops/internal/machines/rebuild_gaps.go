@@ -21,7 +21,7 @@ import (
 
 // RebuildGaps offers to rebuild the replicas that are missing records or files, one broker at a time. It is a step of a logged run.
 func RebuildGaps(ctx context.Context, a *app.App, s *opsconn.Session, consent *app.Consent) error {
-	if s.RequireFeature(app.AdminFeatures) != nil {
+	if s.RequireFeature(opsconn.AdminFeatures) != nil {
 		return nil
 	}
 	gates, err := rollcmd.NewBrokers(s, false, func(name string, found health.Findings) { a.Console.Warn(name + ": " + found.Err().Error()) })

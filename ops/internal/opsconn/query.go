@@ -102,6 +102,9 @@ func (s *Session) Read(ctx context.Context, view cluster.View, parts cluster.Par
 	return read, nil
 }
 
+// AdminFeatures are the Kafka features required by the topic, group and config commands.
+const AdminFeatures = kafka.ReplicaMoves
+
 // RequireFeature returns an error if the cluster's Kafka version lacks f. In that case, the operation requires
 // Kafka's own tools on a broker's machine.
 func (s *Session) RequireFeature(f kafka.Feature) error {

@@ -2,7 +2,6 @@ package root
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -10,7 +9,8 @@ import (
 
 	"weir/ops/internal/access"
 	"weir/ops/internal/app"
-	"weir/ops/internal/components"
+	"weir/ops/internal/components/backup/backupcmd"
+	"weir/ops/internal/components/connect/connectcmd"
 	"weir/ops/internal/inspect"
 	"weir/ops/internal/machines"
 	"weir/ops/internal/quorum"
@@ -38,7 +38,7 @@ func tasks() []task {
 		{"In an incident, run status, then doctor, and verify after the fix", strings.Fields("status doctor verify logs repair quorum")},
 		{"Create and change a cluster", strings.Fields("init adopt validate preview up drift runs down secret stack")},
 		{"Operate brokers and machines", strings.Fields("describe config roll maintenance drain balance disk ssh exec")},
-		{"Work with topics and clients", slices.Concat(strings.Fields("topic group console user acl certificate"), componentCommandNames(), []string{"test"})},
+		{"Work with topics and clients", strings.Fields("topic group console user acl certificate connector mirror backup test")},
 		{otherCommands, strings.Fields("preflight migrate transaction quota support-bundle bench fault version man")},
 		{"Run jobs and the demo", strings.Fields("job open top")},
 	}
@@ -46,14 +46,10 @@ func tasks() []task {
 
 // topLevelCommands returns the commands that tasks places.
 func topLevelCommands(a *app.App) []*cobra.Command {
-	all := slices.Concat(stacks.Commands(a), up.Commands(a), quorum.Commands(a), inspect.Commands(a), topics.Commands(a),
-		access.Commands(a), machines.Commands(a), tests.Commands(a), []*cobra.Command{versionCommand(a), manCommand()})
-	for _, c := range components.All() {
-		for _, build := range c.Commands {
-			all = append(all, build(a))
-		}
-	}
-	return all
+	return slices.Concat(stacks.Commands(a), up.Commands(a), quorum.Commands(a), inspect.Commands(a), topics.Commands(a),
+		access.Commands(a), machines.Commands(a), tests.Commands(a), []*cobra.Command{
+			connectcmd.ConnectorCommand(a), connectcmd.MirrorCommand(a), backupcmd.Command(a), versionCommand(a), manCommand(),
+		})
 }
 
 // addCommands adds all commands to root, in groups.
@@ -75,13 +71,6 @@ func addCommands(root *cobra.Command, a *app.App) {
 	root.ValidArgsFunction = func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 		return nil, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveKeepOrder
 	}
-}
-
-func componentCommandNames() (all []string) {
-	for _, c := range components.All() {
-		all = append(all, slices.Sorted(maps.Keys(c.Commands))...)
-	}
-	return all
 }
 
 // commandList returns the grouped list of commands as Markdown, for the ops man page.

@@ -14,7 +14,7 @@ import (
 
 // Commands that act on a cluster, by their [subject]. All accept --stack, and the first list also accepts --inventory.
 var (
-	clusterCommands = append(componentCommandNames(), "status", "verify", "topic", "balance", "drain", "group", "transaction", "config", "acl", "describe", "console", "roll", "maintenance", "disk", "logs", "ssh", "exec", "job", "bench", "top", "open", "fault", "quorum")
+	clusterCommands = []string{"connector", "mirror", "backup", "status", "verify", "topic", "balance", "drain", "group", "transaction", "config", "acl", "describe", "console", "roll", "maintenance", "disk", "logs", "ssh", "exec", "job", "bench", "top", "open", "fault", "quorum"}
 	stackCommands   = []string{"up", "repair", "validate", "preview", "drift", "refresh", "down", "user", "quota", "migrate", "runs", "env", "secret", "adopt", "export", "recover", "preflight", "doctor", "support-bundle", "inventory", "certificate", "state"}
 )
 

@@ -65,7 +65,7 @@ func (a commands) withReassignment(ctx context.Context, f moveFlags, output app.
 		return err
 	}
 	defer s.Close()
-	if err := s.RequireFeature(app.AdminFeatures); err != nil {
+	if err := s.RequireFeature(opsconn.AdminFeatures); err != nil {
 		return err
 	}
 	session := a.ForMoves(s)

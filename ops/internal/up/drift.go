@@ -89,7 +89,7 @@ func (a commands) noteUnfinished(s *drive.Stack) {
 // secured cluster, ACLs and users. ops up does not remove them. resources are the stack's resources.
 func (a commands) undeclared(ctx context.Context, s *drive.Stack, resources []event.Resource) (all []drift.Difference) {
 	cluster, err := s.Cluster(ctx)
-	if err != nil || cluster.Kafka == nil || !kafka.VersionOrDefault(cluster.Kafka.Version).Features.Has(app.AdminFeatures) { // any problem already appears in the drift report
+	if err != nil || cluster.Kafka == nil || !kafka.VersionOrDefault(cluster.Kafka.Version).Features.Has(opsconn.AdminFeatures) { // any problem already appears in the drift report
 		return nil
 	}
 	err = a.WithSession(ctx, app.ReadTimeout, func(ctx context.Context, s *opsconn.Session) error {

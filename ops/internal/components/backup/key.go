@@ -2,79 +2,24 @@ package backup
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
 	"io"
-	"io/fs"
 	"os"
-	"path/filepath"
-
-	"github.com/spf13/cobra"
 
 	"weir/jobs/backup/store"
-	"weir/ops/internal/app"
-	"weir/ops/internal/drive"
-	"weir/ops/internal/exit"
-	"weir/provision/job/backup"
-	"weir/provision/message/hint"
-	"weir/provision/remote"
 	"weir/provision/workstation/secretref"
 )
 
-func (a commands) keygenCommand() *cobra.Command {
-	return &cobra.Command{
-		Use: "keygen FILE", Short: "Create an encryption key for backups, and print its id", Args: app.ExactlyOne,
-		Long: `Write a new encryption key to FILE, and print its id (docs/backup-storage.md#encryption).
+// KeyFiles is the value of the flag --key-file, which holds the keys in the files.
+type KeyFiles []store.Key
 
-FILE must be new and outside the project, because a restore needs the key when the project and its
-passphrase may be lost.`,
-		Example: `  ops backup keygen ~/kafka-backup.key`,
-		RunE: func(c *cobra.Command, args []string) error {
-			file, key := args[0], store.NewKey()
-			if p, err := drive.Find(app.ProjectDir()); err == nil && isBelow(file, p.Root) {
-				return exit.Usage(hint.Wrap(fmt.Errorf("%s would be committed or lost together with the project", file), "choose a file outside %s", p.Root))
-			}
-			if err := writeKey(file, key); err != nil {
-				return err
-			}
-			a.Console.Note("keep a copy of " + file + " in a password manager or vault; without the key, the backup cannot be restored")
-			a.Console.Note(fmt.Sprintf("run `ops secret set %s%s < %s`, and list the id first in the backup's encryptionKeys", backup.SecretPrefix, key.ID(), remote.Quote(file)))
-			_, err := fmt.Fprintln(c.OutOrStdout(), key.ID())
-			return err
-		},
-	}
-}
+// String is empty, so that no key is printed.
+func (*KeyFiles) String() string { return "" }
 
-func isBelow(file, dir string) bool {
-	resolve := func(path string) string {
-		path, _ = filepath.Abs(path)
-		resolved, _ := filepath.EvalSymlinks(path) // creating the file reports a missing directory
-		return cmp.Or(resolved, path)
-	}
-	relative, err := filepath.Rel(resolve(dir), resolve(filepath.Dir(file)))
-	return err == nil && filepath.IsLocal(relative)
-}
+// Type names the flag's value in the help.
+func (*KeyFiles) Type() string { return "file" }
 
-// writeKey needs no hard links, which removable drives often lack.
-func writeKey(file string, key store.Key) error {
-	f, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if errors.Is(err, fs.ErrExist) {
-		return exit.Usage(hint.Wrap(fmt.Errorf("%s already exists", file), "choose another file, because a backup may need the key in this one"))
-	} else if err != nil {
-		return err
-	}
-	_, err = f.WriteString(string(key) + "\n")
-	return cmp.Or(err, f.Sync(), f.Close())
-}
-
-// keyFiles is the flag --key-file, which holds the keys in the files.
-type keyFiles []store.Key
-
-func (*keyFiles) String() string { return "" }
-
-func (*keyFiles) Type() string { return "file" }
-
-func (k *keyFiles) Set(file string) error {
+// Set adds the key in a file.
+func (k *KeyFiles) Set(file string) error {
 	f, err := os.Open(file)
 	if err != nil {
 		return err
@@ -85,24 +30,4 @@ func (k *keyFiles) Set(file string) error {
 	key, invalid := store.ParseKey(text)
 	*k = append(*k, key)
 	return cmp.Or(err, undecodable, invalid)
-}
-
-// addTo adds the flag to commands that read a backup.
-func (k *keyFiles) addTo(commands []*cobra.Command) {
-	for _, c := range commands {
-		c.Flags().Var(k, "key-file", "decrypt with the key in this file instead of the service's keys; can be repeated")
-	}
-}
-
-// withStoreHint adds the next step to the errors of a store that need one.
-func withStoreHint(err error) error {
-	switch missing, ok := errors.AsType[*store.KeyError](err); {
-	case ok && missing.Needed == store.NoKey:
-		return hint.Wrap(err, "omit --key-file for an unencrypted backup; otherwise see docs/backup-storage.md#encrypt-an-existing-backup")
-	case ok:
-		return hint.Wrap(err, "pass that key or a newer one with --key-file (docs/backup-storage.md#encryption)")
-	case errors.Is(err, store.ErrArchived):
-		return hint.Wrap(err, "restore the archived objects in S3, and remove the lifecycle rule (docs/backup-storage.md#lifecycle-rules)")
-	}
-	return err
 }

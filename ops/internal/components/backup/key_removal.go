@@ -21,7 +21,7 @@ func jobWarnings(ctx context.Context, s *opsconn.Session, declared inventory.Clu
 	return keyWarnings(s.Cluster.Backups, declared.Backups, func(b inventory.Backup) error {
 		ctx, cancel := timeout.Limit(ctx, 2*queryTimeout)
 		defer cancel()
-		_, err := openDeclared(ctx, s, b)
+		_, err := OpenDeclared(ctx, s, b)
 		return err
 	})
 }

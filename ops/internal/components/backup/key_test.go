@@ -29,7 +29,7 @@ func TestKeyFiles_AcceptsFilesAsEditorsSaveThem(t *testing.T) {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		var got keyFiles
+		var got KeyFiles
 		if err := got.Set(file); (err == nil) != valid || valid && string(got[0]) != key {
 			t.Errorf("%q: got %v, %v", text, got, err)
 		}

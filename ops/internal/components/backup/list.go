@@ -4,19 +4,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"io"
 	"slices"
-	"strconv"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"weir/jobs/backup/archive"
-	"weir/jobs/backup/restore"
 	"weir/jobs/backup/store"
-	"weir/ops/internal/app"
-	"weir/ops/internal/ui/table"
 )
 
 // Listing describes the contents of a backup.
@@ -48,32 +40,14 @@ type Generation struct {
 	Gaps       []archive.Gap `json:"gaps,omitempty"`
 }
 
-func (a commands) listCommand() *cobra.Command {
-	c := &cobra.Command{
-		Use: "list [BACKUP]", Short: "List the topics in a backup, with their recency and gaps", Args: cobra.MaximumNArgs(1),
-		Example: `  ops backup list
-  ops backup list s3://kafka-backups/prod`,
-	}
-	format := app.OutputFlag(c)
-	c.RunE = func(c *cobra.Command, args []string) error {
-		return a.withBackup(c.Context(), args, false, func(o opened) error {
-			l, err := list(c.Context(), o)
-			if err != nil {
-				return err
-			}
-			return a.Show(*format, l, l.write)
-		})
-	}
-	return c
-}
-
-func list(ctx context.Context, o opened) (Listing, error) {
-	_, oldest, err := o.Around(ctx, o.head, time.Time{})
+// Contents lists the topics of the newest checkpoint, sorted by name.
+func (o Opened) Contents(ctx context.Context) (Listing, error) {
+	_, oldest, err := o.Around(ctx, o.Newest, time.Time{})
 	if errors.Is(err, store.ErrArchived) { // the restorable range starts after those checkpoints
 		err = nil
 	}
-	l := Listing{o.location, o.head.ClusterID, cmp.Or(oldest, o.head).Time, o.head.Time, []Generation{}, o.head.Incidents}
-	for _, t := range o.head.Topics {
+	l := Listing{o.location, o.Newest.ClusterID, cmp.Or(oldest, o.Newest).Time, o.Newest.Time, []Generation{}, o.Newest.Incidents}
+	for _, t := range o.Newest.Topics {
 		if t.Name != archive.OffsetsTopic {
 			l.Topics = append(l.Topics, describe(t))
 		}
@@ -92,31 +66,4 @@ func describe(t *archive.Topic) Generation {
 	}
 	g.Groups = slices.Compact(g.Groups)
 	return g
-}
-
-func (l Listing) write(w io.Writer, style table.Style) error {
-	fmt.Fprintf(w, "%s: cluster %s, restorable from %s to %s\n\n", l.Location, table.Clean(l.ClusterID), restore.FormatTime(l.From), restore.FormatTime(l.Until))
-	t, notes := &table.Table{Style: style}, ""
-	t.Head("TOPIC", "GENERATION", "STATE", "PARTITIONS", "OFFSETS", "SIZE", "GROUPS", "COMPLETE UP TO")
-	for _, g := range l.Topics {
-		row, complete := t.Row, restore.FormatTime(g.CompleteAt)
-		if g.CompleteAt.IsZero() {
-			complete = "incomplete"
-		}
-		if g.Damaged {
-			row, g.State = t.BadRow, g.State+", damaged"
-		}
-		row(g.Name, fmt.Sprint(g.Generation), g.State, strconv.Itoa(g.Partitions), fmt.Sprint(g.Offsets), table.Bytes(g.Bytes), strconv.Itoa(len(g.Groups)), complete)
-		for _, gap := range g.Gaps {
-			notes += fmt.Sprintf("\ngap in %s, generation %d: %s", g.Name, g.Generation, gap)
-		}
-	}
-	for _, i := range l.Incidents {
-		notes += fmt.Sprintf("\nincident at %s: %s", restore.FormatTime(i.Time), table.Clean(i.Message))
-	}
-	_, err := t.WriteTo(w)
-	if notes != "" {
-		fmt.Fprintln(w, notes)
-	}
-	return err
 }

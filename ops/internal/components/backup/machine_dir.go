@@ -28,6 +28,9 @@ type machineDir struct {
 	dir     string
 }
 
+// MachineDir returns a reader for a backup in a directory of a machine.
+func MachineDir(machine remote.Runner, dir string) store.Reader { return machineDir{machine, dir} }
+
 // Get truncates an object above the limit, which its checksum then reveals.
 func (d machineDir) Get(ctx context.Context, key string) ([]byte, error) {
 	return d.read(ctx, "get", key, store.MaxObjectBytes)

@@ -4,32 +4,26 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"net"
-	"slices"
-	"strings"
 
 	"weir/jobs/backup/archive"
 	"weir/jobs/backup/store"
-	"weir/ops/internal/exit"
 	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
 	"weir/provision/job/backup"
-	"weir/provision/message/hint"
-	"weir/provision/message/phrase"
 	"weir/provision/remote"
 )
 
-// opened is a backup with its newest checkpoint.
-type opened struct {
+// Opened is a backup with its newest checkpoint.
+type Opened struct {
 	archive.Archive
 	location string
-	head     *archive.Checkpoint
-	// damaged has an error for each newer checkpoint.
-	damaged []error
-	// declared is nil if the backup was given by its location. session is nil if nothing needs the cluster.
-	declared *inventory.Backup
-	session  *opsconn.Session
+	Newest   *archive.Checkpoint
+	// Damaged has an error for each newer checkpoint.
+	Damaged []error
+	// Declared is nil if the backup was given by its location. Session is nil if nothing needs the cluster.
+	Declared *inventory.Backup
+	Session  *opsconn.Session
 }
 
 func locationOf(b inventory.Backup) string {
@@ -39,16 +33,17 @@ func locationOf(b inventory.Backup) string {
 	return b.Machine + ":" + b.To
 }
 
-func openStore(ctx context.Context, s *opsconn.Session, location string, from store.Reader) (o opened, err error) {
-	o = opened{Archive: archive.Archive{Store: from}, location: location, session: s}
-	if o.head, o.damaged, err = o.Head(ctx); errors.Is(err, archive.ErrEmpty) {
+// OpenStore reads the newest intact checkpoint of a store. location names the store in messages, and s may be nil.
+func OpenStore(ctx context.Context, s *opsconn.Session, location string, from store.Reader) (o Opened, err error) {
+	o = Opened{Archive: archive.Archive{Store: from}, location: location, Session: s}
+	if o.Newest, o.Damaged, err = o.Head(ctx); errors.Is(err, archive.ErrEmpty) {
 		err = fmt.Errorf("%w in %s", err, location)
 	}
 	return o, err
 }
 
-// openDeclared uses the encryption keys of the service, unless others are given.
-func openDeclared(ctx context.Context, s *opsconn.Session, b inventory.Backup, keys ...store.Key) (opened, error) {
+// OpenDeclared uses the encryption keys of the service, unless others are given.
+func OpenDeclared(ctx context.Context, s *opsconn.Session, b inventory.Backup, keys ...store.Key) (Opened, error) {
 	from, err := declaredStore(ctx, s, b)
 	if err == nil && len(keys) == 0 {
 		keys, err = store.LoadKeys(b.EncryptionKeys, func(id string) ([]byte, error) {
@@ -56,10 +51,10 @@ func openDeclared(ctx context.Context, s *opsconn.Session, b inventory.Backup, k
 		})
 	}
 	if err != nil {
-		return opened{}, err
+		return Opened{}, err
 	}
-	o, err := openStore(ctx, s, locationOf(b), store.Decrypt(from, keys...))
-	o.declared = &b
+	o, err := OpenStore(ctx, s, locationOf(b), store.Decrypt(from, keys...))
+	o.Declared = &b
 	return o, err
 }
 
@@ -80,70 +75,4 @@ func declaredStore(ctx context.Context, s *opsconn.Session, b inventory.Backup) 
 	}
 	o.SecretAccessKey = string(secret)
 	return store.Open(b.To, o)
-}
-
-// withBackup opens the backup that a command's argument selects. It connects to the cluster only if that is needed.
-func (a commands) withBackup(ctx context.Context, args []string, needsCluster bool, do func(opened) error) (err error) {
-	defer func() { err = withStoreHint(err) }()
-	selected := strings.Join(args, "")
-	machine, dir, onMachine := strings.Cut(selected, ":/")
-	onMachine = onMachine && !store.IsURL(selected) && !strings.Contains(machine, "/")
-	byName := !strings.ContainsAny(selected, "/.")
-	var s *opsconn.Session
-	if needsCluster || onMachine || byName {
-		if s, err = a.Session(ctx); err != nil {
-			return err
-		}
-		defer s.Close()
-	}
-	var o opened
-	switch {
-	case byName:
-		o, err = openByName(ctx, s, selected, *a.keys)
-	case onMachine:
-		o, err = openStore(ctx, s, selected, store.Decrypt(machineDir{s.On(machine), "/" + dir}, *a.keys...))
-	default:
-		o, err = openLocation(ctx, s, selected, *a.keys)
-	}
-	if err != nil {
-		return err
-	}
-	for _, err := range o.damaged {
-		a.Console.Warn(fmt.Sprintf("%v; using an older checkpoint", err))
-	}
-	return do(o)
-}
-
-func openByName(ctx context.Context, s *opsconn.Session, name string, keys []store.Key) (opened, error) {
-	var names []string
-	for _, b := range s.Cluster.Backups {
-		names = append(names, b.Name)
-	}
-	i := slices.Index(names, name)
-	switch {
-	case name == "" && len(names) == 1:
-		i = 0
-	case len(names) == 0:
-		return opened{}, exit.Usage(hint.Wrap(errors.New("the cluster has no backup"), "declare one and run `ops up`, or pass a location such as s3://BUCKET/PREFIX or ./DIRECTORY (docs/backups.md)"))
-	case i < 0:
-		return opened{}, exit.Usage(hint.Wrap(errors.New("expected the name or the location of a backup"), "the cluster has %s", phrase.List(names)))
-	}
-	b := s.Cluster.Backups[i]
-	o, err := openDeclared(ctx, s, b, keys...)
-	if errors.As(err, new(*remote.ConnectError)) && store.IsURL(b.To) {
-		err = hint.Wrap(err, "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and pass %s instead of the backup's name", remote.Quote(b.To))
-	}
-	return o, err
-}
-
-func openLocation(ctx context.Context, s *opsconn.Session, location string, keys []store.Key) (opened, error) {
-	from, err := store.Open(location, store.S3Options{})
-	if err != nil {
-		return opened{}, exit.Usage(err)
-	}
-	o, err := openStore(ctx, s, location, store.Decrypt(from, keys...))
-	if errors.Is(err, fs.ErrPermission) && store.IsURL(location) {
-		err = hint.Wrap(err, "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
-	}
-	return o, err
 }

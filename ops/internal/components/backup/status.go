@@ -24,8 +24,8 @@ import (
 const (
 	// queryTimeout allows for four requests to a destination.
 	queryTimeout = 5 * time.Second
-	// staleAfter is added to the interval. It allows for a transaction that is open for its default timeout of a minute.
-	staleAfter = 90 * time.Second
+	// StaleAfter is added to the interval. It allows for a transaction that is open for its default timeout of a minute.
+	StaleAfter = 90 * time.Second
 	// maxReasonBytes limits the service's description of a problem.
 	maxReasonBytes = 2000
 )
@@ -68,11 +68,11 @@ func Query(ctx context.Context, s *opsconn.Session) *Status {
 
 func query(ctx context.Context, s *opsconn.Session, b inventory.Backup) Health {
 	h := Health{Name: b.Name, Machine: b.Machine, Location: locationOf(b)}
-	reported := callService(ctx, s, b, http.MethodGet, "/healthy")
-	if o, err := openDeclared(ctx, s, b); err != nil {
+	reported := CallService(ctx, s, b, http.MethodGet, "/healthy")
+	if o, err := OpenDeclared(ctx, s, b); err != nil {
 		h.Problem = table.Clean(hint.Message(err))
 	} else {
-		h.evaluate(o.head, time.Duration(b.IntervalSeconds*float64(time.Second))+staleAfter, time.Now())
+		h.evaluate(o.Newest, time.Duration(b.IntervalSeconds*float64(time.Second))+StaleAfter, time.Now())
 	}
 	if reported != nil { // the service knows the cause
 		h.Problem = table.Clean(hint.Message(reported))
@@ -109,19 +109,19 @@ func ago(t, now time.Time) string { return max(0, now.Sub(t)).Round(time.Second)
 
 var errNotResponding = errors.New("the service is not responding")
 
-// stopped reports whether the service of a declared backup is down or hangs. Its checkpoints show that only minutes later. A
+// Stopped reports whether the service of a declared backup is down or hangs. Its checkpoints show that only minutes later. A
 // service that reports a problem does not count, because that also happens during a leader election.
-func (o opened) stopped(ctx context.Context) bool {
-	return o.declared != nil && errors.Is(callService(ctx, o.session, *o.declared, http.MethodGet, "/healthy"), errNotResponding) && ctx.Err() == nil
+func (o Opened) Stopped(ctx context.Context) bool {
+	return o.Declared != nil && errors.Is(CallService(ctx, o.Session, *o.Declared, http.MethodGet, "/healthy"), errNotResponding) && ctx.Err() == nil
 }
 
-// stoppedText describes the consequence of [opened.stopped].
-func (o opened) stoppedText() string {
-	return fmt.Sprintf("the service of backup %s is not responding, and its last checkpoint is from %s (%s)", o.declared.Name, restore.FormatTime(o.head.Time), ago(o.head.Time, time.Now()))
+// StoppedText describes the consequence of [Opened.Stopped].
+func (o Opened) StoppedText() string {
+	return fmt.Sprintf("the service of backup %s is not responding, and its last checkpoint is from %s (%s)", o.Declared.Name, restore.FormatTime(o.Newest.Time), ago(o.Newest.Time, time.Now()))
 }
 
-// callService returns the body of an unsuccessful response as the error.
-func callService(ctx context.Context, s *opsconn.Session, b inventory.Backup, method, path string) error {
+// CallService sends a request to a backup's service. It returns the body of an unsuccessful response as the error.
+func CallService(ctx context.Context, s *opsconn.Session, b inventory.Backup, method, path string) error {
 	ctx, cancel := timeout.Limit(ctx, queryTimeout)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, method, "http://"+b.MetricsAddress+path, nil)

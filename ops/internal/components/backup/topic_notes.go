@@ -30,7 +30,7 @@ func topicNotes(ctx context.Context, s *opsconn.Session, removed, created []stri
 	covered := map[int]bool{}
 	for _, b := range s.Cluster.Backups {
 		matches, err := archive.Matcher(b.Topics, b.Exclude...)
-		open := sync.OnceValues(func() (opened, error) { return openDeclared(ctx, s, b) })
+		open := sync.OnceValues(func() (Opened, error) { return OpenDeclared(ctx, s, b) })
 		for i, topic := range removed {
 			if err != nil || !matches(topic) {
 				continue
@@ -52,9 +52,9 @@ func topicNotes(ctx context.Context, s *opsconn.Session, removed, created []stri
 }
 
 // hasLostRecords reports whether the backup has records of a topic that the cluster does not have.
-func hasLostRecords(ctx context.Context, s *opsconn.Session, open func() (opened, error), topic string) bool {
+func hasLostRecords(ctx context.Context, s *opsconn.Session, open func() (Opened, error), topic string) bool {
 	o, err := open()
-	if err != nil || !slices.ContainsFunc(o.head.Topics, func(t *archive.Topic) bool { return t.Name == topic && t.Bytes > 0 }) {
+	if err != nil || !slices.ContainsFunc(o.Newest.Topics, func(t *archive.Topic) bool { return t.Name == topic && t.Bytes > 0 }) {
 		return false
 	}
 	_, err = topicID(ctx, s, topic)
@@ -62,13 +62,13 @@ func hasLostRecords(ctx context.Context, s *opsconn.Session, open func() (opened
 }
 
 // recencyOf compares the topic's id, because the backup may have an earlier topic with that name, or belong to another cluster.
-func recencyOf(ctx context.Context, s *opsconn.Session, open func() (opened, error), topic string) string {
+func recencyOf(ctx context.Context, s *opsconn.Session, open func() (Opened, error), topic string) string {
 	o, err := open()
 	id := ""
 	if err == nil {
 		id, err = topicID(ctx, s, topic)
 	}
-	t := o.head.In(archive.Active, topic)
+	t := o.Newest.In(archive.Active, topic)
 	switch {
 	case err != nil:
 		return fmt.Sprintf("covers topic %s, but cannot be checked: %s", topic, table.Clean(hint.Message(err)))
@@ -84,7 +84,7 @@ func recencyOf(ctx context.Context, s *opsconn.Session, open func() (opened, err
 	} else if n > 0 {
 		text += fmt.Sprintf("; it does NOT have up to %s", phrase.Count(n, "newer record"))
 	}
-	if o.stopped(ctx) {
+	if o.Stopped(ctx) {
 		text += "; its service is not responding"
 	}
 	return text
@@ -92,7 +92,7 @@ func recencyOf(ctx context.Context, s *opsconn.Session, open func() (opened, err
 
 // newerOffsets returns the number of offsets in the cluster that follow the stored ones.
 func newerOffsets(ctx context.Context, s *opsconn.Session, t *archive.Topic) (n int64, _ error) {
-	c, closePool, err := kafkaClient(ctx, s)
+	c, closePool, err := KafkaClient(ctx, s)
 	if err != nil {
 		return 0, err
 	}
@@ -105,7 +105,7 @@ func newerOffsets(ctx context.Context, s *opsconn.Session, t *archive.Topic) (n 
 }
 
 func topicID(ctx context.Context, s *opsconn.Session, name string) (string, error) {
-	c, closePool, err := kafkaClient(ctx, s)
+	c, closePool, err := KafkaClient(ctx, s)
 	if err != nil {
 		return "", err
 	}

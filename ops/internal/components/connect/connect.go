@@ -1,4 +1,5 @@
-// Package connect adds Kafka Connect to the ops commands that cover all components, and defines ops connector and ops mirror.
+// Package connect adds Kafka Connect to the ops commands that cover all components. Package connectcmd defines
+// ops connector and ops mirror.
 package connect
 
 import (
@@ -35,8 +36,7 @@ are healthy and all tasks are running again.`,
 			Groups:  []descriptor.Group{{Services: []string{connect.Component}, Guard: guard}},
 			Outcome: "every worker is healthy and every task is assigned",
 		},
-		Next:     next,
-		Commands: descriptor.Commands{"connector": connectorCommand, "mirror": mirrorCommand},
+		Next: next,
 	}
 }
 

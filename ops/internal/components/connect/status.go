@@ -46,6 +46,16 @@ type Connector struct {
 	Disconnected bool `json:"disconnected,omitempty"`
 }
 
+// Description describes one connector.
+type Description struct {
+	rest.Connector
+	// Declared is false if the connector was not created by weir.
+	Declared bool `json:"declared"`
+	// Offsets holds the committed offsets. If they are unknown, OffsetsError explains why.
+	Offsets      []rest.Offset `json:"offsets"`
+	OffsetsError string        `json:"offsetsError,omitempty"`
+}
+
 // Query queries the workers. It returns nil if the cluster has no workers.
 func Query(ctx context.Context, s *opsconn.Session) *Status {
 	if s.Cluster.Connect == nil {

@@ -7,9 +7,6 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/spf13/cobra"
-
-	"weir/ops/internal/app"
 	"weir/ops/internal/opsconn"
 	"weir/provision/component"
 	"weir/provision/fleet"
@@ -30,16 +27,11 @@ type Component struct {
 	Jobs    *Jobs
 	// Next returns the line that ops up prints about a running component.
 	Next func(context.Context, Deployed) (label, text string)
-	// Commands accept --stack, --cluster and --inventory. The help lists them with the commands for topics.
-	Commands Commands
 	// TopicNotes returns notes about topics that are about to be removed or created.
 	TopicNotes func(ctx context.Context, s *opsconn.Session, removed, created []string) []string
 	// JobWarnings returns warnings about a plan that changes or removes jobs. The session has the applied cluster.
 	JobWarnings func(ctx context.Context, s *opsconn.Session, declared inventory.Cluster) []string
 }
-
-// Commands holds the constructors of top-level commands, by name.
-type Commands map[string]func(*app.App) *cobra.Command
 
 // Restart describes a component's rolling restart. ops roll gets a flag with the component's name, and a rolling
 // reboot applies the same gates.

@@ -1,4 +1,4 @@
-package connect
+package connectcmd
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
+	"weir/ops/internal/components/connect"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/ui/table"
 	"weir/provision/connect/rest"
@@ -25,7 +26,7 @@ its database. A paused or stopped connector does not count.`,
 	format := app.OutputFlag(c)
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		return a.withWorkers(c.Context(), app.ReadTimeout, func(_ context.Context, w workers) error {
-			status := StatusOf(w.session.Cluster.Connect.Workers, w.view)
+			status := connect.StatusOf(w.session.Cluster.Connect.Workers, w.view)
 			err := a.Show(*format, status, func(out io.Writer, style table.Style) error { return writeList(out, *status, style) })
 			if err == nil && !healthy(*status) {
 				return exit.Unhealthy
@@ -37,12 +38,12 @@ its database. A paused or stopped connector does not count.`,
 }
 
 // healthy accepts an unassigned task, because every rebalance has some.
-func healthy(s Status) bool {
+func healthy(s connect.Status) bool {
 	return s.Error == "" && len(s.Unavailable()) == 0 &&
-		!slices.ContainsFunc(s.Connectors, func(c Connector) bool { return c.State == rest.Failed || c.Disconnected })
+		!slices.ContainsFunc(s.Connectors, func(c connect.Connector) bool { return c.State == rest.Failed || c.Disconnected })
 }
 
-func writeList(out io.Writer, s Status, style table.Style) error {
+func writeList(out io.Writer, s connect.Status, style table.Style) error {
 	if t := s.Table(style); t != nil {
 		if _, err := t.WriteTo(out); err != nil {
 			return err

@@ -1,4 +1,4 @@
-package backup
+package backupcmd
 
 import (
 	"context"
@@ -13,6 +13,7 @@ import (
 	"weir/jobs/backup/archive"
 	"weir/jobs/backup/restore"
 	"weir/ops/internal/app"
+	"weir/ops/internal/components/backup"
 	"weir/ops/internal/components/backup/audit"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/ui/table"
@@ -42,7 +43,7 @@ listed, but is not a failure.`,
 	c.Flags().StringSliceVar(&r.Topics, "topic", nil, "read only the segments of these topics, given as names or regular expressions")
 	app.Selects(c.Flags(), "topic")
 	c.RunE = func(c *cobra.Command, args []string) error {
-		return a.withBackup(c.Context(), args, live, func(o opened) error {
+		return a.withBackup(c.Context(), args, live, func(o backup.Opened) error {
 			result, err := a.verify(c.Context(), o, r, live)
 			if err != nil {
 				return err
@@ -57,9 +58,9 @@ listed, but is not a failure.`,
 	return c
 }
 
-func (a commands) verify(ctx context.Context, o opened, r audit.Request, live bool) (audit.Result, error) {
+func (a commands) verify(ctx context.Context, o backup.Opened, r audit.Request, live bool) (audit.Result, error) {
 	if live {
-		c, closePool, err := kafkaClient(ctx, o.session)
+		c, closePool, err := backup.KafkaClient(ctx, o.Session)
 		if err != nil {
 			return audit.Result{}, err
 		}
@@ -68,39 +69,39 @@ func (a commands) verify(ctx context.Context, o opened, r audit.Request, live bo
 	}
 	report, end := a.startProgress("reading the backup")
 	defer end()
-	r.Archive, r.Head, r.Newest, r.Progress = o.Archive, o.head, o.head.Number+int64(len(o.damaged)), report
+	r.Archive, r.Head, r.Newest, r.Progress = o.Archive, o.Newest, o.Newest.Number+int64(len(o.Damaged)), report
 	result, err := r.Run(ctx)
-	if err == nil && live && o.stopped(ctx) {
-		result.Intact, result.Problems = false, append(result.Problems, o.stoppedText())
+	if err == nil && live && o.Stopped(ctx) {
+		result.Intact, result.Problems = false, append(result.Problems, o.StoppedText())
 	}
 	return result, err
 }
 
 // staleBefore returns the time up to which a running service must have stored each topic.
-func (a commands) staleBefore(o opened) time.Time {
-	return a.Console.Now().Add(-staleAfter - o.head.LeaseUntil.Sub(o.head.Time))
+func (a commands) staleBefore(o backup.Opened) time.Time {
+	return a.Console.Now().Add(-backup.StaleAfter - o.Newest.LeaseUntil.Sub(o.Newest.Time))
 }
 
-func (a commands) nextHead(ctx context.Context, o opened) func() (*archive.Checkpoint, error) {
+func (a commands) nextHead(ctx context.Context, o backup.Opened) func() (*archive.Checkpoint, error) {
 	await := a.awaiter(ctx, &o)
 	return func() (*archive.Checkpoint, error) {
 		if newer, err := await(); !newer {
 			return nil, err
 		}
-		return o.head, nil
+		return o.Newest, nil
 	}
 }
 
-func (a commands) requestRepairs(ctx context.Context, o opened, result audit.Result) {
+func (a commands) requestRepairs(ctx context.Context, o backup.Opened, result audit.Result) {
 	for _, t := range result.Topics {
-		if t.Unreported == nil || o.declared == nil {
+		if t.Unreported == nil || o.Declared == nil {
 			continue
 		}
 		query := url.Values{"sequence": {t.Unreported.Sequence}, "number": {fmt.Sprint(t.Unreported.Number)}}
-		if err := callService(ctx, o.session, *o.declared, http.MethodPost, "/check?"+query.Encode()); err != nil {
+		if err := backup.CallService(ctx, o.Session, *o.Declared, http.MethodPost, "/check?"+query.Encode()); err != nil {
 			a.Console.Warn(fmt.Sprintf("cannot report the damage of %s: %s", t.Name, table.Clean(err.Error())))
 		} else {
-			a.Console.Note(fmt.Sprintf("reported the damage of %s to the service; `ops backup list %s` shows its repair", t.Name, o.declared.Name))
+			a.Console.Note(fmt.Sprintf("reported the damage of %s to the service; `ops backup list %s` shows its repair", t.Name, o.Declared.Name))
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package connect
+package connectcmd
 
 import (
 	"cmp"
@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
+	"weir/ops/internal/components/connect"
 	"weir/ops/internal/ui/table"
 	"weir/provision/connect/rest"
 	"weir/provision/machine/properties"
@@ -21,16 +22,6 @@ import (
 )
 
 const notConnected = "is not connected to its database, and keeps retrying"
-
-// Description describes one connector.
-type Description struct {
-	rest.Connector
-	// Declared is false if the connector was not created by weir.
-	Declared bool `json:"declared"`
-	// Offsets holds the committed offsets. If they are unknown, OffsetsError explains why.
-	Offsets      []rest.Offset `json:"offsets"`
-	OffsetsError string        `json:"offsetsError,omitempty"`
-}
 
 func (a commands) describeCommand() *cobra.Command {
 	c := &cobra.Command{
@@ -48,17 +39,17 @@ complete stack traces.`,
 			if err != nil {
 				return err
 			}
-			return a.Show(*format, d, d.write)
+			return a.Show(*format, d, func(out io.Writer, style table.Style) error { return writeDescription(out, d, style) })
 		})
 	}
 	return c
 }
 
-func describe(ctx context.Context, w workers, name string) (d Description, err error) {
+func describe(ctx context.Context, w workers, name string) (d connect.Description, err error) {
 	if d.Connector, err = w.connector(name); err != nil {
 		return d, err
 	}
-	declared, err := ReadDeclarations(ctx, w.client, w.view)
+	declared, err := connect.ReadDeclarations(ctx, w.client, w.view)
 	if err != nil {
 		return d, err
 	}
@@ -74,13 +65,13 @@ func describe(ctx context.Context, w workers, name string) (d Description, err e
 	return d, nil
 }
 
-func (d Description) write(out io.Writer, style table.Style) error {
+func writeDescription(out io.Writer, d connect.Description, style table.Style) error {
 	origin := "declared"
 	if !d.Declared {
 		origin = "undeclared"
 	}
 	fmt.Fprintf(out, "%s: %s %s connector\n", table.Clean(d.Name), origin, table.Clean(d.Type))
-	for _, t := range []*table.Table{d.tasks(style), d.settings(style), d.offsets(style)} {
+	for _, t := range []*table.Table{taskTable(d, style), settingTable(d, style), offsetTable(d, style)} {
 		fmt.Fprintln(out)
 		if _, err := t.WriteTo(out); err != nil {
 			return err
@@ -108,7 +99,7 @@ func writeCauses(out io.Writer, trace string) {
 	}
 }
 
-func (d Description) tasks(style table.Style) *table.Table {
+func taskTable(d connect.Description, style table.Style) *table.Table {
 	t := &table.Table{Style: style}
 	t.Head("TASK", "STATE", "MACHINE")
 	for _, i := range d.Instances() {
@@ -119,12 +110,12 @@ func (d Description) tasks(style table.Style) *table.Table {
 		if i.ID < 0 {
 			name = "connector"
 		}
-		row(name, StateLabel(i.State, i.Disconnected), cmp.Or(i.Machine, "-"))
+		row(name, connect.StateLabel(i.State, i.Disconnected), cmp.Or(i.Machine, "-"))
 	}
 	return t
 }
 
-func (d Description) settings(style table.Style) *table.Table {
+func settingTable(d connect.Description, style table.Style) *table.Table {
 	t := &table.Table{Style: style}
 	t.Head("SETTING", "VALUE")
 	for _, key := range slices.Sorted(maps.Keys(d.Config)) {
@@ -133,7 +124,7 @@ func (d Description) settings(style table.Style) *table.Table {
 	return t
 }
 
-func (d Description) offsets(style table.Style) *table.Table {
+func offsetTable(d connect.Description, style table.Style) *table.Table {
 	t := &table.Table{Style: style}
 	t.Head("PARTITION", "OFFSET")
 	var rows [][]string

@@ -1,4 +1,4 @@
-package backup
+package backupcmd
 
 import (
 	"context"
@@ -14,6 +14,7 @@ import (
 	"weir/jobs/backup/restore"
 	"weir/jobs/backup/store"
 	"weir/ops/internal/app"
+	"weir/ops/internal/components/backup"
 	"weir/ops/internal/date"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/ui/table"
@@ -73,13 +74,13 @@ again; no record is duplicated.`,
 				return exit.Usage(err)
 			}
 		}
-		return a.withBackup(c.Context(), args, true, func(o opened) error { return a.restore(c.Context(), o, r, k, *format) })
+		return a.withBackup(c.Context(), args, true, func(o backup.Opened) error { return a.restore(c.Context(), o, r, k, *format) })
 	}
 	return c
 }
 
-func (a commands) restore(ctx context.Context, o opened, r restore.Request, k *app.Consent, format app.Format) error {
-	c, closePool, err := kafkaClient(ctx, o.session)
+func (a commands) restore(ctx context.Context, o backup.Opened, r restore.Request, k *app.Consent, format app.Format) error {
+	c, closePool, err := backup.KafkaClient(ctx, o.Session)
 	if err != nil {
 		return err
 	}
@@ -99,33 +100,33 @@ func (a commands) restore(ctx context.Context, o opened, r restore.Request, k *a
 	}
 	shown := map[*restore.Topic]int{}
 	a.warn(plan, shown)
-	if r.At.IsZero() && o.stopped(ctx) {
-		a.Console.Warn(o.stoppedText() + "; newer records are not restored\n" + hint.Line("if the cluster still has the topic, first start the service with `ops repair`, or restart it if it hangs (docs/runbooks.md#a-backup-is-failing)"))
+	if r.At.IsZero() && o.Stopped(ctx) {
+		a.Console.Warn(o.StoppedText() + "; newer records are not restored\n" + hint.Line("if the cluster still has the topic, first start the service with `ops repair`, or restart it if it hangs (docs/runbooks.md#a-backup-is-failing)"))
 	}
 	if err := r.Check(plan); err != nil {
 		return withHint(err, "")
 	}
 	return a.Change(ctx, k, "restore "+phrase.Count(len(plan), "topic"), func() error {
-		if err := o.session.ClearLeftovers(ctx, a.Console.Warn); err != nil { // a target may have the name of a deleted topic
+		if err := o.Session.ClearLeftovers(ctx, a.Console.Warn); err != nil { // a target may have the name of a deleted topic
 			a.Console.Warn(err.Error())
 		}
 		if err := a.run(ctx, r, plan); err != nil {
 			return withHint(err, "run the same command again to resume the restore")
 		}
 		a.warn(plan, shown)
-		a.warnHeld(o.session.Cluster, plan)
+		a.warnHeld(o.Session.Cluster, plan)
 		return a.Show(format, plan, func(w io.Writer, _ table.Style) error { return writeResult(w, plan) })
 	})
 }
 
 // plan lets a running service store what the restore needs, such as the last records of a topic that was just deleted.
-func (a commands) plan(ctx context.Context, o opened, r *restore.Request) (plan []*restore.Topic, err error) {
+func (a commands) plan(ctx context.Context, o backup.Opened, r *restore.Request) (plan []*restore.Topic, err error) {
 	await := a.awaiter(ctx, &o)
-	if r.At.IsZero() || r.At.After(o.head.Time) {
+	if r.At.IsZero() || r.At.After(o.Newest.Time) {
 		_, err = await()
 	}
 	for newer := true; newer && err == nil; newer, err = await() {
-		r.Head, r.Damaged = o.head, o.damaged
+		r.Head, r.Damaged = o.Newest, o.Damaged
 		if plan, err = r.Plan(ctx); err != nil || !slices.ContainsFunc(plan, (*restore.Topic).Lagging) {
 			break
 		}

@@ -1,4 +1,4 @@
-package connect
+package connectcmd
 
 import (
 	"context"
@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
+	"weir/ops/internal/components/connect"
 	"weir/provision/connect/connector"
 	"weir/provision/connect/deploy"
 	"weir/provision/connect/rest"
@@ -144,7 +145,7 @@ func (a commands) deleteCommand() *cobra.Command {
 	const long = `Delete a connector that is not declared. Its offsets and the topics that it wrote are kept. To delete a
 declared connector, remove it from the stack file.`
 	command := a.changeCommand("delete", "Delete an undeclared connector", long, func(ctx context.Context, w workers, c rest.Connector) error {
-		declared, err := ReadDeclarations(ctx, w.client, w.view)
+		declared, err := connect.ReadDeclarations(ctx, w.client, w.view)
 		if err != nil {
 			return err
 		}

@@ -1,4 +1,4 @@
-package backup
+package backupcmd
 
 import (
 	"context"
@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
+	"weir/ops/internal/components/backup"
 	"weir/ops/internal/components/backup/drill"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/ui/table"
@@ -42,7 +43,7 @@ if its topic has a gap or known damage, or if the backup's service does not resp
 		if r.Bytes < int64(phrase.MiB) {
 			return exit.Usage(errors.New("--sample-mib must be at least 1 MiB"))
 		}
-		return a.withBackup(c.Context(), args, true, func(o opened) error {
+		return a.withBackup(c.Context(), args, true, func(o backup.Opened) error {
 			result, err := a.drill(c.Context(), o, r)
 			if err != nil {
 				return err
@@ -56,8 +57,8 @@ if its topic has a gap or known damage, or if the backup's service does not resp
 	return c
 }
 
-func (a commands) drill(ctx context.Context, o opened, r drill.Request) (drill.Result, error) {
-	c, closePool, err := kafkaClient(ctx, o.session)
+func (a commands) drill(ctx context.Context, o backup.Opened, r drill.Request) (drill.Result, error) {
+	c, closePool, err := backup.KafkaClient(ctx, o.Session)
 	if err != nil {
 		return drill.Result{}, err
 	}
@@ -65,12 +66,12 @@ func (a commands) drill(ctx context.Context, o opened, r drill.Request) (drill.R
 	a.Console.IgnoreBrokenPipe() // it would skip the cleanup
 	report, end := a.startProgress("choosing the samples")
 	defer end()
-	r.Archive, r.Head, r.Damaged, r.Client, r.StaleBefore = o.Archive, o.head, o.damaged, c, a.staleBefore(o)
+	r.Archive, r.Head, r.Damaged, r.Client, r.StaleBefore = o.Archive, o.Newest, o.Damaged, c, a.staleBefore(o)
 	r.NextHead, r.Now, r.Rand, r.Progress = a.nextHead(ctx, o), a.Console.Now, rand.New(rand.NewPCG(rand.Uint64(), 0)), report
 	result, err := r.Run(ctx)
-	if err == nil && o.stopped(ctx) {
+	if err == nil && o.Stopped(ctx) {
 		for _, s := range result.Samples {
-			result.Passed, s.Problems = false, append(s.Problems, o.stoppedText())
+			result.Passed, s.Problems = false, append(s.Problems, o.StoppedText())
 		}
 	}
 	return result, err

@@ -1,4 +1,5 @@
-package connect
+// Package connectcmd defines ops connector and ops mirror.
+package connectcmd
 
 import (
 	"context"
@@ -9,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
+	"weir/ops/internal/components/connect"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/opsconn"
 	"weir/provision/connect/rest"
@@ -18,13 +20,15 @@ import (
 
 type commands struct{ *app.App }
 
-func connectorCommand(application *app.App) *cobra.Command {
+// ConnectorCommand returns ops connector.
+func ConnectorCommand(application *app.App) *cobra.Command {
 	a := commands{application}
 	return app.Subcommands(&cobra.Command{Use: "connector", Short: "List, inspect, pause and restart Kafka Connect connectors"},
 		a.listCommand(), a.describeCommand(), a.pauseCommand(), a.resumeCommand(), a.restartCommand(), a.resetCommand(), a.deleteCommand())
 }
 
-func mirrorCommand(application *app.App) *cobra.Command {
+// MirrorCommand returns ops mirror.
+func MirrorCommand(application *app.App) *cobra.Command {
 	a := commands{application}
 	return app.Subcommands(&cobra.Command{Use: "mirror", Short: "Inspect, verify and repair the mirrors from other clusters"},
 		a.mirrorStatusCommand(), a.mirrorVerifyCommand(), a.recopyCommand(), a.acceptGapCommand())
@@ -44,7 +48,7 @@ func (a commands) withWorkers(ctx context.Context, limit time.Duration, do func(
 		if s.Cluster.Connect == nil {
 			return exit.Usage(errNoConnect)
 		}
-		w := workers{session: s, client: Client(s)}
+		w := workers{session: s, client: connect.Client(s)}
 		if w.view = w.client.View(ctx); w.view.Err != nil {
 			return hint.Wrap(w.view.Err, "see `ops logs --service connect`")
 		}
@@ -77,6 +81,6 @@ func (a commands) completeConnector(c *cobra.Command, _ []string, _ string) ([]s
 		if s.Cluster.Connect == nil {
 			return nil, errNoConnect
 		}
-		return namesOf(Client(s).View(ctx)), nil
+		return namesOf(connect.Client(s).View(ctx)), nil
 	})
 }

@@ -1,4 +1,4 @@
-package connect
+package connectcmd
 
 import (
 	"context"
@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
+	"weir/ops/internal/components/connect"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/ui/table"
 	"weir/provision/connect/connector"
@@ -73,8 +74,8 @@ func outcome(all []mirror.Status, requireSafe bool) error {
 }
 
 // selectMirrors returns the named mirrors, or all.
-func selectMirrors(ctx context.Context, w workers, names []string) (Declarations, []connector.Mirror, error) {
-	declared, err := ReadDeclarations(ctx, w.client, w.view)
+func selectMirrors(ctx context.Context, w workers, names []string) (connect.Declarations, []connector.Mirror, error) {
+	declared, err := connect.ReadDeclarations(ctx, w.client, w.view)
 	mirrors := slices.DeleteFunc(declared.Mirrors(), func(m connector.Mirror) bool { return len(names) > 0 && !slices.Contains(names, m.Name) })
 	switch {
 	case err != nil || len(mirrors) > 0:
@@ -101,7 +102,7 @@ func (a commands) mirrorStatuses(ctx context.Context, w workers, names []string,
 	return all, err
 }
 
-func (w workers) checkCutovers(ctx context.Context, declared Declarations, mirrors []connector.Mirror, comparison *mirror.Comparison) []mirror.Status {
+func (w workers) checkCutovers(ctx context.Context, declared connect.Declarations, mirrors []connector.Mirror, comparison *mirror.Comparison) []mirror.Status {
 	check := func(cutover *mirror.Cutover) *mirror.Cutover {
 		if err := w.withClusters(ctx, declared, cutover.Mirror, func(c mirror.Clusters) error { return cutover.Check(ctx, c) }); err != nil {
 			cutover.Status.Fail(err)
@@ -120,7 +121,7 @@ func (w workers) checkCutovers(ctx context.Context, declared Declarations, mirro
 }
 
 // withClusters connects to both ends of a mirror.
-func (w workers) withClusters(ctx context.Context, declared Declarations, m connector.Mirror, do func(mirror.Clusters) error) error {
+func (w workers) withClusters(ctx context.Context, declared connect.Declarations, m connector.Mirror, do func(mirror.Clusters) error) error {
 	source, err := declared.OpenSource(ctx, m)
 	if err != nil {
 		return err
