@@ -82,6 +82,8 @@ func (m *fakeMachine) handle(channel ssh.Channel, _ <-chan struct{}) {
 	switch text := script.String(); {
 	case down: // the script may be truncated, because the caller's timeout can expire while it is being sent
 		m.server.DropConnections()
+	case text == "true\n":
+		exit(channel, 0)
 	case strings.Contains(text, "weir/holder"):
 		m.lock(channel)
 	case strings.Contains(text, "echo @facts"):

@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"weir/provision/fleet/progress"
 	"weir/provision/message/hint"
 	"weir/provision/remote"
 	"weir/provision/remote/parallel"
+	"weir/provision/remote/timeout"
 )
 
 // ReplacementHint explains how to continue without an unreachable machine that will not come back.
@@ -32,7 +34,7 @@ func ExplainUnreachable(err error) error {
 func (f *Fleet) reachability(hosts map[string]remote.Host) progress.Probe {
 	return func(ctx context.Context) (report progress.Report, _ error) {
 		names := slices.Sorted(maps.Keys(hosts))
-		for i, err := range parallel.Map(names, func(name string) error { return f.Pool.Connect(ctx, hosts[name]) }) {
+		for i, err := range parallel.Map(names, func(name string) error { return f.ping(ctx, hosts[name]) }) {
 			cause, unreachable := errors.AsType[*remote.UnreachableError](err)
 			if !unreachable && errors.Is(err, context.DeadlineExceeded) {
 				cause, unreachable = &remote.UnreachableError{Err: errors.New("no response")}, true
@@ -43,6 +45,20 @@ func (f *Fleet) reachability(hosts map[string]remote.Host) progress.Probe {
 		}
 		return report, nil
 	}
+}
+
+// pingTimeout allows a busy machine to start a shell.
+const pingTimeout = 4 * time.Second
+
+// ping returns an error unless a host responds. The connection to a machine that has lost power stays open for 30 s.
+func (f *Fleet) ping(ctx context.Context, h remote.Host) error {
+	if err := f.Pool.Connect(ctx, h); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout.Scaled(ctx, pingTimeout))
+	defer cancel()
+	_, err := f.Pool.On(h).Run(ctx, remote.Script{Step: "check the connection", Text: "true\n"})
+	return errors.Join(err, ctx.Err())
 }
 
 // hostsOf returns the hosts of targets.

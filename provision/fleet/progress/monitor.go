@@ -131,6 +131,9 @@ func (m *Monitor) Summary() string {
 	return strings.Join(parts, "; ")
 }
 
+// Obstructed reports whether the summary has an obstacle.
+func (m *Monitor) Obstructed() bool { return len(m.latest().Obstacles) > 0 }
+
 // Hint returns the next step for the first entry of the summary, or "".
 func (m *Monitor) Hint() string {
 	latest := m.latest()

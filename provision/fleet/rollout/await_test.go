@@ -143,14 +143,14 @@ func TestDisplay_ShowsProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		condition := catchUp(func(s int64) progress.Item { return progress.Item{Done: s * mebibyte, Total: backlog} })
 		lines, status, err := displayed(t, rollout.Rollout{After: func(ctx context.Context, _ string) error { return condition(ctx) }})
-		if err != nil || len(lines) > 31 {
+		if err != nil || len(lines) > 32 {
 			t.Fatalf("got %v and %d lines, want success and at most two lines per minute", err, len(lines))
 		}
 		var left, minutes int
 		var rate, unit string
-		_, err = fmt.Sscanf(lines[9], "m2: wait until it is back: catch-up of broker 2: %d MiB left, %s %s about %d min", &left, &rate, &unit, &minutes)
+		_, err = fmt.Sscanf(lines[10], "m2: wait until it is back: catch-up of broker 2: %d MiB left, %s %s about %d min", &left, &rate, &unit, &minutes)
 		if err != nil || left < 580 || left > 600 || minutes != 10 {
-			t.Errorf("after five minutes: got %q (%v), want about 600 MiB and 10 minutes", lines[9], err)
+			t.Errorf("after five minutes: got %q (%v), want about 600 MiB and 10 minutes", lines[10], err)
 		}
 		if !strings.HasPrefix(status, "wait until it is back [15m") || lines[len(lines)-1] != "m2: "+status {
 			t.Errorf("the last status is %q and the last line is %q, want only the step and its duration", status, lines[len(lines)-1])
@@ -176,11 +176,30 @@ func TestDisplay_ShowsObstacle(t *testing.T) {
 				return progress.Report{Obstacles: []error{hint.Wrap(errors.New("machine m3 is unreachable"), "start it")}}, nil
 			},
 		})
-		if !strings.HasPrefix(lines[0], "m2: wait until it is back: machine m3 is unreachable (3") {
-			t.Errorf("the first line is %q, want the unreachable machine", lines[0])
+		if !strings.HasPrefix(lines[1], "m2: wait until it is back: machine m3 is unreachable (5s") || !strings.HasSuffix(lines[0], errLagging.Error()+" (1s elapsed)") {
+			t.Errorf("got %q, want the reason after 1s and the unreachable machine after 5s", lines[:2])
 		}
 		if err == nil || !strings.Contains(err.Error(), "machine m3 is unreachable") || !slices.Equal(hint.All(err), []string{"start it"}) {
 			t.Errorf("got %v, want the machine and its hint", err)
+		}
+	})
+}
+
+func TestDisplay_ExplainsHangingCheck(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		lines, _, _ := displayed(t, rollout.Rollout{
+			Before: func(context.Context, string) error { time.Sleep(20 * time.Second); return nil },
+			Probe: func(context.Context) (progress.Report, error) {
+				return progress.Report{Obstacles: []error{hint.Wrap(errors.New("machine m3 is unreachable"), "start it")}}, nil
+			},
+		})
+		want := []string{
+			"m2: wait until it may change: requests to the cluster are still in progress (3s elapsed)",
+			"m2: wait until it may change: machine m3 is unreachable (3s elapsed)",
+			"m2: wait until it may change [20s]",
+		}
+		if !slices.Equal(lines, want) {
+			t.Errorf("got %q, want %q", lines, want)
 		}
 	})
 }

@@ -7,8 +7,9 @@ import (
 )
 
 const (
-	// lineInterval is how long a gate may block before it is reported, and the interval between reports. A broker can
-	// take this long to start on a busy machine.
+	// briefWait is the longest wait that gets no line.
+	briefWait = time.Second
+	// lineInterval is the interval between the lines of one wait. Its first reason and its first obstacle are shown at once.
 	lineInterval = 30 * time.Second
 	// timeUnit is the precision of a finished step's duration.
 	timeUnit = 100 * time.Millisecond
@@ -27,7 +28,7 @@ func IsMilestone(status string) bool {
 // the previous one, and line receives text that stays visible. The machine is empty for a cluster-wide step.
 func Display(status, line func(machine, text string)) func(Event) {
 	reported := map[string]time.Duration{} // by machine, because several can be booting
-	gated := map[string]bool{}
+	gated, obstructed := map[string]bool{}, map[string]bool{}
 	return func(e Event) {
 		batch := "" // a status replaces those of the batch's other machines, so it names them
 		if len(e.Batch) > 0 {
@@ -36,6 +37,7 @@ func Display(status, line func(machine, text string)) func(Event) {
 		switch e.Phase {
 		case Started:
 			delete(reported, e.Machine)
+			delete(obstructed, e.Machine)
 			if e.Step == Switch && len(e.Batch) > 0 && e.Machine == e.Batch[0] {
 				line("", "next batch: "+strings.Join(e.Batch, ", "))
 			}
@@ -47,7 +49,10 @@ func Display(status, line func(machine, text string)) func(Event) {
 			status(e.Machine, text+batch)
 		case Waiting:
 			show := status
-			if last := reported[e.Machine]; e.Took < last || e.Took-last > lineInterval { // a reboot has no Started event
+			if measured, ok := e.Err.(*progressError); ok && measured.obstructed && !obstructed[e.Machine] {
+				obstructed[e.Machine], reported[e.Machine] = true, 0
+			}
+			if last := reported[e.Machine]; last == 0 && e.Took > briefWait || e.Took < last || e.Took-last > lineInterval { // a reboot has no Started event
 				show, reported[e.Machine] = line, e.Took
 			}
 			show(e.Machine, fmt.Sprintf("%s: %s (%s elapsed)%s", e.Step, e.Reason(), e.Took.Round(time.Second), batch))
@@ -56,7 +61,7 @@ func Display(status, line func(machine, text string)) func(Event) {
 			status(e.Machine, text+batch) // otherwise, the last reason for waiting would stay on display
 			if e.Err != nil {
 				line(e.Machine, fmt.Sprintf("warning: cannot %s, continuing: %s", e.Step, e.Cause()))
-			} else if e.Step != Switch && e.Took > time.Second {
+			} else if e.Step != Switch && e.Took > briefWait {
 				line(e.Machine, text)
 			}
 		}

@@ -73,7 +73,8 @@ func (r *run) restoreLeaders(ctx context.Context, stopping []string) error {
 	}
 	emit := r.emitter("", Leaders)
 	emit(Started, nil)
-	err := Wait(ctx, r.Timeout, func(ctx context.Context) error { return r.RestoreLeaders(ctx, stopping) }, func(err error) { emit(Waiting, err) })
+	condition, waiting := r.explainSlow(func(ctx context.Context) error { return r.RestoreLeaders(ctx, stopping) }, func(err error) { emit(Waiting, err) })
+	err := Wait(ctx, r.Timeout, condition, waiting)
 	if err != nil && ctx.Err() != nil {
 		emit(Failed, err)
 		return r.fail("", Leaders, err)
@@ -106,11 +107,12 @@ func (r *run) awaitPeriod(ctx context.Context, turn Turn, pending []string, chec
 			since = time.Now()
 		}
 		if healthy := time.Since(since); healthy < period {
-			return &progressError{fmt.Sprintf("healthy for %s of %s", healthy.Round(time.Second), period), tooShort}
+			return &progressError{summary: fmt.Sprintf("healthy for %s of %s", healthy.Round(time.Second), period), err: tooShort}
 		}
 		return nil
 	}
 	err := r.step(turn.Machine, Stable, func(waiting func(error)) error {
+		condition, waiting := r.explainSlow(condition, waiting)
 		err := Wait(ctx, maxPeriods*period+r.Timeout, condition, waiting)
 		if late, timedOut := err.(*WaitError); timedOut {
 			return hint.Wrap(&WaitError{Waited: late.Waited, Err: tooShort}, "to find the cause, run `ops doctor`")

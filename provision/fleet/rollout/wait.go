@@ -55,6 +55,8 @@ func Wait(ctx context.Context, timeout time.Duration, condition func(context.Con
 type progressError struct {
 	summary string
 	err     error
+	// obstructed is true if the summary names an obstacle.
+	obstructed bool
 }
 
 func (e *progressError) Error() string { return e.summary }
@@ -76,12 +78,12 @@ func Await(ctx context.Context, stall time.Duration, condition func(context.Cont
 		idle := monitor.Idle(time.Now())
 		deadline.Reset(stall - idle)
 		if cause, hints := hint.Split(err.Error()); len(hints) > 0 && idle < stall/4 {
-			err = &progressError{cause, err}
+			err = &progressError{summary: cause, err: err}
 		}
 		if summary := monitor.Summary(); summary != "" && monitor.Stalled() {
-			err = &progressError{fmt.Sprintf("%s; no progress for %s; %v", summary, idle.Round(time.Second), err), err}
+			err = &progressError{fmt.Sprintf("%s; no progress for %s; %v", summary, idle.Round(time.Second), err), err, monitor.Obstructed()}
 		} else if summary != "" {
-			err = &progressError{summary, err}
+			err = &progressError{summary, err, monitor.Obstructed()}
 		}
 		if waiting != nil {
 			waiting(err)

@@ -60,6 +60,7 @@ var (
 		"record the time of the recovery":           script.succeed,
 		"upload the run history":                    script.succeed,
 		"read the run history":                      script.succeed,
+		"check the connection":                      func(script) {},
 		"read the record of rolling restarts":       script.readRollRecord,
 		"write the record of rolling restarts":      script.writeRollRecord,
 		"read the record of reassignments":          script.readMoveRecord,
