@@ -43,7 +43,7 @@ type Change struct {
 	// OnStart, if not nil, is called before the first machine is changed. If Apply fails without calling it,
 	// nothing was changed.
 	OnStart func()
-	// OnWarning, if not nil, is called with each warning of a machine's precheck.
+	// OnWarning, if not nil, is called with each warning of a machine's precheck, and for each server that crashes during a rolling restart.
 	OnWarning func(machine, text string)
 }
 
@@ -288,7 +288,8 @@ func (f *Fleet) switchOver(ctx context.Context, targets map[string]Target, plans
 		return err
 	}
 	attachWitness(ctx, &r, change.Canary)
-	return f.rollBackTakeover(ctx, targets, plans, rollout.Run(ctx, r))
+	crashes := crashReporter{fleet: f, hosts: hostsOf(stay), units: func(name string) []string { return serverUnits(stay[name]) }, warn: change.OnWarning}
+	return f.rollBackTakeover(ctx, targets, plans, crashes.run(ctx, r))
 }
 
 // beforeFirst performs [Actions.BeforeFirst] if the first interruption is next. g may be nil.

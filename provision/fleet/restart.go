@@ -39,6 +39,9 @@ type Restart struct {
 	Timeout time.Duration
 	// Unlocked has the component's other machines, which were unreachable. A gate that waits names them.
 	Unlocked map[string]remote.Host
+	// OnCrash, if not nil, is called with a warning if one of the units that Watched returns for a host crashes.
+	OnCrash func(machine, text string)
+	Watched func(machine string) []string
 	// Step is called for each restart. Gate is called for ordering and health check events. Either may be nil.
 	Step func(machine.Event)
 	Gate func(rollout.Event)
@@ -112,7 +115,8 @@ func (f *Fleet) restart(ctx context.Context, hosts map[string]remote.Host, r Res
 		return err
 	}
 	attachWitness(ctx, &roll, r.Canary)
-	return rollout.Run(ctx, roll)
+	crashes := crashReporter{fleet: f, hosts: hosts, units: r.Watched, warn: r.OnCrash}
+	return crashes.run(ctx, roll)
 }
 
 // restartPlan returns a plan that only restarts a unit.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -310,6 +311,12 @@ func (a commands) runRoll(ctx context.Context, s *opsconn.Session, plan rollcmd.
 		}
 	}
 	observers := observe(progress, w, log)
+	crashed := map[string]bool{}
+	observers.Crashed = func(machine, text string) {
+		crashed[machine] = true
+		log.Write(runlog.Entry{Warning: machine + ": " + text})
+		a.Console.Warn(machine + ": " + text)
+	}
 	observers.Locked = func() { save(a.Rolls(s).Begin) }
 	observers.Started = func(r runlog.Roll) {
 		r.Resume = f.resumeCommand()
@@ -329,8 +336,12 @@ func (a commands) runRoll(ctx context.Context, s *opsconn.Session, plan rollcmd.
 	if err != nil {
 		return hint.Wrap(err, "find the cause with `ops doctor` and fix it, then rerun `%s` to resume", f.resumeCommand())
 	}
+	outcome := plan.Outcome()
+	if len(crashed) > 0 {
+		outcome += ", but a server crashed during the run on " + phrase.List(slices.Sorted(maps.Keys(crashed)))
+	}
 	fmt.Fprintf(a.Console.Out, "cluster %s: %s in %s; %s\n",
-		plan.Cluster, done, table.Seconds(progress.Elapsed().Seconds()), plan.Outcome())
+		plan.Cluster, done, table.Seconds(progress.Elapsed().Seconds()), outcome)
 	return nil
 }
 

@@ -319,6 +319,8 @@ type Observers struct {
 	Locked func()
 	Step   func(machine.Event)
 	Gate   func(rollout.Event)
+	// Crashed receives a warning for each server that crashes during the run.
+	Crashed func(machine, text string)
 	// Canary sends canary traffic to the cluster during the run.
 	Canary fleet.Canary
 }
@@ -349,6 +351,7 @@ func Run(ctx context.Context, f *fleet.Fleet, s *opsconn.Session, p Plan, o Opti
 		r := fleet.Restart{
 			Unit: part.Unit, Pending: part.pending(), Guard: part.guard, Pacing: part.pacing, Unlocked: unlocked,
 			Timeout: o.Timeout, Canary: observers.Canary, Step: observers.Step, Gate: observers.Gate,
+			OnCrash: observers.Crashed, Watched: func(name string) []string { return part.watched(s, name) },
 		}
 		if i == 0 {
 			r.OnStart = observers.Locked
@@ -365,6 +368,22 @@ func Run(ctx context.Context, f *fleet.Fleet, s *opsconn.Session, p Plan, o Opti
 		}
 	}
 	return nil
+}
+
+// watched returns the units on a machine whose crashes are reported: the part's own, and Kafka's, which any restart can affect.
+func (p Part) watched(s *opsconn.Session, machine string) (units []string) {
+	if p.Unit != "" {
+		units = append(units, p.Unit)
+	}
+	if s.Cluster.Kafka == nil {
+		return units
+	}
+	for _, n := range s.Nodes() {
+		if n.Machine == machine && n.Disk.Unit != p.Unit {
+			units = append(units, n.Disk.Unit)
+		}
+	}
+	return units
 }
 
 func hostsOf(s *opsconn.Session, machines []string) (map[string]remote.Host, error) {
