@@ -34,6 +34,7 @@ type Guard interface {
 	Steps(ctx context.Context) ([]Step, error)
 	// FinalSteps predicts the changes of the actions around Healthy, for display in a plan, keyed by machine or
 	// by "" for the cluster. It assumes that the plans in restarts have been applied by then, each in the order of its steps.
+	// A step of the stage phase belongs to [Actions.BeforeFirst] if there are restarts.
 	FinalSteps(ctx context.Context, restarts []machine.Plan) (map[string][]machine.Step, error)
 	Gates
 }

@@ -274,12 +274,24 @@ func (p *Plan) arrange(ctx context.Context, g Guard) error {
 	}
 	last, err := g.FinalSteps(ctx, restarts)
 	for i, m := range p.Machines {
-		p.Machines[i].Steps = append(m.Steps, last[m.Machine]...)
+		p.Machines[i].Steps = withGuardSteps(m.Steps, last[m.Machine])
 	}
 	if cluster := last[""]; len(cluster) > 0 {
 		p.Machines = append(p.Machines, MachinePlan{Plan: machine.Plan{Steps: cluster}})
 	}
 	return err
+}
+
+// withGuardSteps appends a guard's steps to a machine's, except that those of the stage phase precede the switch.
+func withGuardSteps(steps, more []machine.Step) []machine.Step {
+	for _, s := range more {
+		at := slices.IndexFunc(steps, func(other machine.Step) bool { return other.Phase != machine.Stage })
+		if at < 0 || s.Phase != machine.Stage {
+			at = len(steps)
+		}
+		steps = slices.Insert(slices.Clip(steps), at, s)
+	}
+	return steps
 }
 
 // restartsOf returns the restarts that steps perform by themselves. Each is followed by the changes that its machine still

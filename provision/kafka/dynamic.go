@@ -4,8 +4,11 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 
 	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/configdef"
+	"weir/provision/kafka/listener"
 )
 
 // synonyms maps dynamic settings to the lower-precedence settings that express the same value in another unit
@@ -17,17 +20,39 @@ var synonyms = map[string][]string{
 	"log.roll.ms":           {"log.roll.hours"},
 }
 
-// HasSynonyms reports whether the setting can also be given under another name in server.properties.
-func HasSynonyms(key string) bool { return synonyms[key] != nil }
+// IsReverted reports whether an update reverts a dynamic value that overrides server.properties. Throttles and cordons belong to
+// reassignments. The security settings and those of single listeners stay, because they may hold a rotated key or password.
+func IsReverted(key string) bool {
+	return !slices.Contains(adminapi.BrokerThrottles, key) && key != adminapi.Cordoned && !listener.IsSecuritySetting(key) && !strings.HasPrefix(key, "listener.name.")
+}
+
+// fileOnly reports whether weir sets a key only in server.properties, and deletes any dynamic value.
+func fileOnly(key string) bool { return IsReverted(key) && !slices.Contains(dynamic3, key) }
+
+// ShadowsClusterWide reports whether a cluster-wide value of one of the [ShadowingKeys] must be deleted too, because weir sets no
+// per-broker value that would override it.
+func ShadowsClusterWide(key string) bool { return synonyms[key] != nil || fileOnly(key) }
+
+// FileOnlyKeys returns the sorted keys of a broker's server.properties whose dynamic values an update deletes.
+func (s Spec) FileOnlyKeys(b Broker) []string {
+	if s = s.WithDefaults(); len(s.version().Dynamic) == 0 {
+		return nil
+	}
+	known := configdef.Of(s.Version) // a plugin's setting may be a rotated secret
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.lines(b))), func(key string) bool { return !fileOnly(key) || !known.Defines(configdef.Broker, key) })
+}
 
 // ShadowingKeys returns, by broker ID, the sorted keys that must not be set dynamically because they would
-// override a synonym in server.properties. It includes the keys used to reload certificates, because a leftover
+// override a line or a synonym in server.properties. It includes the keys used to reload certificates, because a leftover
 // value would override the keystore of a new CA.
 func ShadowingKeys(s Spec) map[int32][]string {
 	s = s.WithDefaults()
 	all := map[int32][]string{}
 	for _, b := range s.Brokers {
 		file := s.lines(b)
+		if keys := s.FileOnlyKeys(b); len(keys) > 0 {
+			all[b.ID] = keys
+		}
 		for _, key := range s.version().Dynamic {
 			if _, isSet := file[key]; !isSet && synonymLine(file, key) != "" {
 				all[b.ID] = append(all[b.ID], key)
@@ -37,8 +62,8 @@ func ShadowingKeys(s Spec) map[int32][]string {
 			for _, l := range []string{BrokersListener, ControllersListener} { // client listeners may use a user-provided certificate
 				all[b.ID] = append(all[b.ID], keySetting(Listener{Name: l}))
 			}
-			slices.Sort(all[b.ID])
 		}
+		slices.Sort(all[b.ID])
 	}
 	return all
 }

@@ -11,16 +11,30 @@ import (
 
 func TestShadowingKeys_ReportsSynonyms(t *testing.T) {
 	s := kafkatest.Spec()
-	if got := kafka.ShadowingKeys(s)[7]; !slices.Equal(got, []string{"log.retention.ms"}) {
+	synonyms := func() []string {
+		return slices.DeleteFunc(kafka.ShadowingKeys(s)[7], func(key string) bool { _, inFile := kafka.BrokerFiles(s)[7][key]; return inFile })
+	}
+	if got := synonyms(); !slices.Equal(got, []string{"log.retention.ms"}) {
 		t.Errorf("got %v, want log.retention.ms: the file has log.retention.hours", got)
 	}
 	s.Config = map[string]string{"log.retention.ms": "5", "log.roll.hours": "3"}
-	if got := kafka.ShadowingKeys(s)[7]; !slices.Equal(got, []string{"log.roll.ms"}) {
+	if got := synonyms(); !slices.Equal(got, []string{"log.roll.ms"}) {
 		t.Errorf("got %v, want log.roll.ms alone: the file has log.retention.ms itself", got)
 	}
 	s.Plain, s.Config = true, nil
-	if got := kafka.ShadowingKeys(s); len(got) > 0 {
+	if got := synonyms(); len(got) > 0 {
 		t.Errorf("got %v of a file that says nothing of the kind", got)
+	}
+}
+
+func TestIsReverted_MatchesTheUpdate(t *testing.T) {
+	s := kafkatest.Spec()
+	s.Config = map[string]string{"log.message.timestamp.type": "CreateTime", "ssl.keystore.location": "/a", "listener.name.a.max.connections": "9", "cordoned.log.dirs": "*"}
+	for key := range kafka.BrokerFiles(s)[7] {
+		_, set := kafka.Dynamic(s)[7][key]
+		if deleted := slices.Contains(kafka.ShadowingKeys(s)[7], key); (set != deleted) != kafka.IsReverted(key) {
+			t.Errorf("%s: got set %t and deleted %t, want reverted %t", key, set, deleted, kafka.IsReverted(key))
+		}
 	}
 }
 

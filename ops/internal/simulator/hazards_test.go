@@ -19,6 +19,7 @@ const (
 	disable     = " ops_maintenance_disable_m3_--yes"
 	rebuildGaps = " ops_repair_--yes_--no-verify succeeds makes=delete_the_replicas"
 	smallHeaps  = " small-heap:m1 small-heap:m2 small-heap:m3"
+	deadAddress = " ops_config_set_broker_2_--yes_advertised.listeners=PLAINTEXT://m2:9099"
 	setBuffer   = " ops_config_set_broker_all_--yes_log.cleaner.dedupe.buffer.size="
 	getBuffer   = " wait ops_config_get_broker_1_log.cleaner.dedupe.buffer.size prints="
 	identified  = "plain:1 identify up "
@@ -113,6 +114,20 @@ var hazardous = map[string]string{
 	"a repeated change ends a killed trial":              "dedicated:1 2*alter>kill" + setBuffer + "4194304" + setBuffer + "8388608 succeeds" + getBuffer + "8388608_+all_brokers",
 	"a stopped broker's setting can be removed": "secured:1 ops_config_set_broker_1_--yes_log.cleaner.dedupe.buffer.size=4194304 stop:m1 wait " +
 		"ops_config_set_broker_1_--yes_--unset=log.cleaner.dedupe.buffer.size passes start:m1" + getBuffer + "134217728",
+
+	// Overrides of server.properties.
+	"a dead advertised address is restored":       "zookeeper:1" + deadAddress + " fails=newly_advertised.*were_restored up succeeds avoids=znode",
+	"up reverts a dead advertised address":        "zookeeper:1 alter>kill" + deadAddress + " up succeeds makes=znode_/config/brokers/2",
+	"a dead advertised address blocks no restart": "zookeeper:1 alter>kill" + deadAddress + " heap up succeeds makes=znode_/config/brokers/2",
+	"up reverts any override of the file": "plain:1 ops_config_set_broker_all_--yes_num.partitions=77 passes prints=will_revert up succeeds " +
+		"ops_config_get_broker_1_num.partitions prints=file omits=77",
+
+	// Crashes during a rolling restart.
+	"a roll reports a crash before the broker's turn": "dedicated:1 m1:_restart>crash:m3 roll succeeds prints=m3:_weir-kafka.service_crashed",
+	"a roll reports a crash after the broker's turn":  "dedicated:1 m3:_restart>crash:m1 roll succeeds prints=crashed_during_the_run_on_m1",
+	"a roll reports a crash with ZooKeeper":           "zookeeper:1 m2:_restart>crash:m3 roll succeeds prints=m3:_weir-kafka.service_crashed",
+	"an update reports a crash":                       "dedicated:1 heap m1:_restart>crash:m3 up succeeds prints=m3:_weir-kafka.service_crashed",
+	"a roll reports no earlier crash":                 "plain:1 crash:m2 wait roll succeeds omits=crashed",
 
 	// Voters that the quorum cannot spare.
 	"no voter stops while another has no log":        "plain:1 delete-log:m2 ops_roll_--yes_--only=m1 fails=m2_is_running_without_its_data avoids=restart stop:m2 wait up roll succeeds",

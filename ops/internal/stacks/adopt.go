@@ -347,11 +347,11 @@ func confirm(ctx context.Context, pool *remote.Pool, hosts map[string]remote.Hos
 	}
 	live := map[int32]map[string]string{}
 	for _, b := range found.Kafka.Brokers {
-		reported, err := admin.DynamicOverrides(ctx, b.ID, found.Kafka.ListenerSettings())
+		reported, err := admin.DynamicOverrides(ctx, b.ID, slices.Concat(found.Kafka.ListenerSettings(), found.Kafka.FileOnlyKeys(b)))
 		if err != nil {
 			return nil, err
 		}
-		problems = append(problems, adopt.ListenerOverrideProblems(b, reported)...)
+		problems = append(problems, adopt.OverrideProblems(b, reported)...)
 		if live[b.ID], err = admin.Settings(ctx, b.ID, version.Dynamic...); err != nil {
 			return nil, err
 		}

@@ -1,6 +1,7 @@
 package topics
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 	"weir/ops/internal/topics/config"
 	"weir/ops/internal/ui/table"
 	"weir/provision/fleet/rollout"
+	"weir/provision/kafka"
 	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/data/expiry"
 	"weir/provision/remote/timeout"
@@ -116,7 +118,7 @@ Settings that require a restart are rejected. Add them to kafka.config in the st
 and ops up applies them with a rolling restart.
 
 If a setting is also in server.properties, the next ops up reverts it. To keep the change, update
-the stack file.
+the stack file. Throttles, cordons, and ssl.*, sasl.* and listener.name.* settings need --unset.
 
 With loggers, change log levels on one broker or dedicated controller, or on all of them. The
 flag --unset restores the declared level of a logger and of the loggers below it. A change lasts
@@ -242,6 +244,10 @@ func (a commands) showSetting(target config.Subject, now config.Setting, change 
 		a.Console.Warn("`ops verify` fails on an undeclared throttle while no replicas move; to keep a replication rate, declare it under kafka.config (docs/topics.md#replication-throttles)")
 	}
 	if set && (now.Source == "file" && now.Value != after || now.File != "" && now.File != after) {
-		a.Console.Note(now.Name + " is also set in server.properties; the next `ops up` will revert this change unless you add it to kafka.config in the stack file")
+		revert := "the next `ops up` will revert this change unless you add it to kafka.config in the stack file"
+		if !kafka.IsReverted(now.Name) {
+			revert = fmt.Sprintf("to revert this change, run `ops config set broker %s --unset %s`", cmp.Or(target.Name, "all"), now.Name)
+		}
+		a.Console.Note(now.Name + " is also set in server.properties; " + revert)
 	}
 }

@@ -98,12 +98,12 @@ func (f *Found) MergeDynamic(live map[int32]map[string]string) (p problem.List) 
 	return p
 }
 
-// ListenerOverrideProblems returns a problem for each listener setting that was set dynamically on a broker,
-// because it would survive adoption and override the file.
-func ListenerOverrideProblems(b kafka.Broker, overrides []string) (p problem.List) {
+// OverrideProblems returns a problem for each dynamic setting of a broker that cannot be merged. A listener's would
+// survive adoption and override the file, and the first update would delete any other.
+func OverrideProblems(b kafka.Broker, overrides []string) (p problem.List) {
 	for _, key := range overrides {
 		p.Add(b.Machine, "%s is set dynamically on broker %d and overrides the configuration file; copy the value into the file, "+
-			"run kafka-configs.sh --alter --entity-type brokers --entity-name %[2]d --delete-config %[1]s and retry",
+			"run kafka-configs.sh --alter --entity-type brokers --entity-name %[2]d --delete-config %[1]s (with --entity-default for a cluster-wide value) and retry",
 			key, b.ID)
 	}
 	return p

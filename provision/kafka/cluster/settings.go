@@ -160,7 +160,9 @@ func (a *Admin) DeleteOverrides(ctx context.Context, id int32, names []string) (
 				return err
 			}
 		}
-		all := slices.DeleteFunc(slices.Clone(found), func(name string) bool { return !kafka.HasSynonyms(name) && !isReplicationRate(name) })
+		all := slices.DeleteFunc(slices.Clone(found), func(name string) bool {
+			return !(current[name].clusterWide && kafka.ShadowsClusterWide(name)) && !isReplicationRate(name)
+		})
 		if len(all) == 0 {
 			return nil
 		}
@@ -205,6 +207,8 @@ type effectiveSetting struct {
 	// overridden is true if the value was set dynamically, and persistent is true if it survives a restart.
 	// Both can also be true for a cluster-wide value.
 	overridden, persistent bool
+	// clusterWide is true if there is a cluster-wide value, even one that is not in effect.
+	clusterWide bool
 	// fallback is the value that applies once the per-broker override is deleted.
 	fallback string
 }
@@ -256,11 +260,14 @@ func brokerSettings(client sarama.Client, id int32, names []string) (map[string]
 	settings, err := adminapi.SettingsOf(b, adminapi.OneBroker(id), names...)
 	current := map[string]effectiveSetting{}
 	for _, c := range settings {
-		// A per-broker value normally overrides a cluster-wide one. But weir sets no per-broker value if
-		// server.properties has a synonym, so a cluster-wide value counts as an override then.
-		overridden := c.Source == sarama.SourceDynamicBroker || c.Source == sarama.SourceDynamicDefaultBroker && kafka.HasSynonyms(c.Name)
+		overridden := c.Source == sarama.SourceDynamicBroker || c.Source == sarama.SourceDynamicDefaultBroker && kafka.ShadowsClusterWide(c.Name)
+		if c.ReadOnly && len(c.Synonyms) > 0 && c.Synonyms[0].ConfigName != c.Name { // log.retention.hours reports the source of log.retention.ms
+			overridden = false
+		}
 		one := effectiveSetting{value: c.Value, overridden: overridden, persistent: c.Source == sarama.SourceDynamicBroker || c.Source == sarama.SourceDynamicDefaultBroker}
+		one.clusterWide = c.Source == sarama.SourceDynamicDefaultBroker
 		for _, s := range c.Synonyms { // synonyms are in order of precedence
+			one.clusterWide = one.clusterWide || s.Source == sarama.SourceDynamicDefaultBroker
 			if one.fallback == "" && s.Source != sarama.SourceDynamicBroker {
 				one.fallback = s.ConfigValue
 			}

@@ -8,8 +8,8 @@ import (
 func TestOutdated_ReturnsOnlyChangedSettings(t *testing.T) {
 	want := map[string]string{"a": "2", "b": "2", "c": "2", "d": "2", "e": "2", "log.preallocate": "FALSE"}
 	is := map[string]effectiveSetting{ // the broker does not report d
-		"a": {"2", true, true, ""}, "b": {"1", false, false, ""}, "c": {"1", true, true, ""}, "log.preallocate": {"false", true, true, ""},
-		"e": {"1", false, true, ""}, // set cluster-wide
+		"a": {"2", true, true, false, ""}, "b": {"1", false, false, false, ""}, "c": {"1", true, true, false, ""}, "log.preallocate": {"false", true, true, false, ""},
+		"e": {"1", false, true, false, ""}, // set cluster-wide
 	}
 	for restarts, settings := range map[bool]map[string]string{
 		false: {"b": "2", "c": "2", "e": "2"},

@@ -27,6 +27,7 @@ func (c call) metadata(r *kmsg.MetadataRequest) kmsg.Response {
 	listed := map[int32]bool{}
 	for _, id := range slices.Sorted(maps.Keys(c.cluster.brokers)) {
 		if at, offered := named(c.cluster.brokers[id].endpoints, c.listener.name); offered && c.unfenced(id) {
+			at = c.advertised(id, at)
 			listed[id], response.Brokers = true, append(response.Brokers, kmsg.MetadataResponseBroker{NodeID: id, Host: at.host, Port: int32(at.port), Rack: &c.cluster.brokers[id].rack})
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"weir/provision/kafka/client/registry/registrytest"
@@ -148,6 +149,17 @@ func (s *state) reachesController(n *node) bool {
 	return s.hasSession(n) && s.controlled()
 }
 
+// advertisedKey is the only dynamic setting that the znodes show.
+const advertisedKey = "advertised.listeners"
+
+// advertised returns a broker's listener with the port that a dynamic setting gives it.
+func (s *state) advertised(id int32, at listener) listener {
+	if value, set := s.cluster.configs[configKey{fmt.Sprint(id), advertisedKey}]; set {
+		at.port, _ = strconv.Atoi(value[strings.LastIndexByte(value, ':')+1:])
+	}
+	return at
+}
+
 // znodes returns the znodes that weir reads.
 func (s *state) znodes() *registrytest.Ensemble {
 	r, all := s.registry, &registrytest.Ensemble{}
@@ -166,6 +178,12 @@ func (s *state) znodes() *registrytest.Ensemble {
 	put("/brokers/ids", "")
 	for id, session := range r.sessions {
 		put(fmt.Sprint("/brokers/ids/", id), `{"host":%q,"port":%d}`, session.at.host, session.at.port)
+	}
+	put("/config/brokers", "")
+	for id := range s.cluster.brokers {
+		if value, set := s.cluster.configs[configKey{fmt.Sprint(id), advertisedKey}]; set {
+			put(fmt.Sprint("/config/brokers/", id), `{"version":1,"config":{%q:%q}}`, advertisedKey, value)
+		}
 	}
 	put("/brokers/topics", "")
 	assignments := map[string]map[int32][]int32{}
@@ -210,6 +228,9 @@ func (s *state) changeZnode(path, data string) {
 	case path == "/controller_epoch":
 		epoch, _ := strconv.Atoi(data)
 		r.controllerEpoch = int32(epoch)
+	case strings.HasPrefix(path, "/config/changes/"):
+	case strings.HasPrefix(path, "/config/brokers/") && !strings.Contains(data, advertisedKey):
+		delete(s.cluster.configs, configKey{strings.TrimPrefix(path, "/config/brokers/"), advertisedKey})
 	case path == "/migration" && data == "":
 		r.checkpoint = noCheckpoint
 	case path == "/controller" && data == "":

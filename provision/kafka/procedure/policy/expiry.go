@@ -25,7 +25,7 @@ func (c Change) retentionChange(s restartgate.Settings) expiry.BrokerChange {
 			next.File = files[id]
 			maps.Copy(next.PerBroker, s.Dynamic[id])
 			for _, name := range s.Removed[id] {
-				if delete(next.PerBroker, name); kafka.HasSynonyms(name) {
+				if delete(next.PerBroker, name); kafka.ShadowsClusterWide(name) {
 					delete(next.ClusterWide, name)
 				}
 			}

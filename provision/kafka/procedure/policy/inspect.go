@@ -70,7 +70,7 @@ func rebuildDrift(ctx context.Context, roll restartgate.Roll, unreachable []stri
 func (c Change) configDrift(ctx context.Context, roll restartgate.Roll, unreachable []string) map[string][]machine.Difference {
 	roll.Brokers = maps.Clone(roll.Brokers)
 	maps.DeleteFunc(roll.Brokers, func(name string, _ int32) bool { return slices.Contains(unreachable, name) })
-	if len(roll.Dynamic) == 0 || len(roll.Brokers) == 0 {
+	if len(roll.Dynamic)+len(roll.Removed) == 0 || len(roll.Brokers) == 0 {
 		return nil
 	}
 	ctx, cancel := adminpool.LimitDescribe(ctx)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -23,6 +24,8 @@ const (
 	storeTimeout = 80 * time.Second
 	// storePoll is short, because such controllers have a leader only for a moment after each start.
 	storePoll = 100 * time.Millisecond
+	// listenersTimeout leaves a refresh enough time for the brokers while ZooKeeper is down.
+	listenersTimeout = 2 * time.Second
 )
 
 // Store reaches the dynamic settings without a broker. A broker rejects a change to another broker's settings, so nothing else
@@ -44,6 +47,20 @@ func (s Store) Read(ctx context.Context, on remote.Runner) (map[string]map[strin
 		return s.ZooKeeper.BrokerSettings(ctx)
 	}
 	return leftover.BrokerSettings(ctx, on)
+}
+
+// Listeners returns the dynamic settings that change the brokers' addresses, by broker ID. Only ZooKeeper mode has any.
+func (s Store) Listeners(ctx context.Context) (map[string]map[string]string, error) {
+	if !s.inZooKeeper() {
+		return nil, nil
+	}
+	ctx, cancel := timeout.Limit(ctx, listenersTimeout)
+	defer cancel()
+	all, err := s.ZooKeeper.BrokerSettings(ctx)
+	for _, settings := range all {
+		maps.DeleteFunc(settings, func(name, _ string) bool { return name != AdvertisedKey && name != "listeners" })
+	}
+	return all, err
 }
 
 // Alter applies a change that no broker validates, so it must only remove values or restore earlier ones.

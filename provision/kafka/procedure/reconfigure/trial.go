@@ -12,6 +12,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/IBM/sarama"
 	"github.com/cenkalti/backoff/v5"
 
 	"weir/provision/fleet/rollout"
@@ -26,6 +27,8 @@ import (
 const (
 	// Manual explains how to recover from a harmful setting.
 	Manual = "docs/troubleshooting.md#a-dynamic-setting-stops-a-broker"
+	// AdvertisedKey is dynamic only in ZooKeeper mode (DynamicListenerConfig).
+	AdvertisedKey = "advertised.listeners"
 	// Period is how long the first broker must stay healthy. It exceeds the default session timeout in KRaft mode.
 	Period = 10 * time.Second
 	// probeInterval is well below the 5 s after which systemd restarts a broker, so no crash goes unnoticed.
@@ -78,7 +81,7 @@ func (b Brokers) Try(ctx context.Context, id int32, names []string, period time.
 	var symptom, unapplied error
 	_ = rollout.Wait(ctx, timeout.Scaled(ctx, applyTimeout), func(context.Context) error {
 		if unapplied = apply(ctx); unapplied != nil { // the broker can fail before it responds
-			symptom = b.probe(ctx, before.Brokers[id])
+			symptom = b.probe(ctx, id, before.Brokers[id])
 		}
 		return cmp.Or(backoff.Permanent(symptom), unapplied)
 	}, nil)
@@ -99,24 +102,48 @@ func (b Brokers) Try(ctx context.Context, id int32, names []string, period time.
 	return &FailedError{id, names, symptom, b.Store.Alter(ctx, adminapi.OneBroker(id), undo)}
 }
 
-// probe opens a new connection, because a connection limit spares the existing ones.
-func (b Brokers) probe(ctx context.Context, address string) error {
-	_, err := b.Admin.ControllerBy(ctx, address)
-	return err
+// probe opens a new connection, because a connection limit spares the existing ones. It also probes a newly advertised address.
+func (b Brokers) probe(ctx context.Context, id int32, address string) error {
+	access := b.Admin.Access()
+	metadata, err := adminapi.WithConn(ctx, access.Config(ctx), address, func(broker *sarama.Broker) (*sarama.MetadataResponse, error) {
+		return broker.GetMetadata(adminapi.MetadataWithoutTopics(access.Version))
+	})
+	if err != nil {
+		return err
+	}
+	return b.probeAdvertised(ctx, id, address, cluster.ViewOf(metadata))
+}
+
+// probeAdvertised returns an error if a view has a new address for the broker that does not lead to it. No other broker describes its settings.
+func (b Brokers) probeAdvertised(ctx context.Context, id int32, earlier string, v cluster.View) error {
+	address := cmp.Or(v.Brokers[id], earlier)
+	if address == earlier {
+		return nil
+	}
+	_, err := adminapi.WithConn(ctx, b.Admin.Access().Config(ctx), address, func(broker *sarama.Broker) ([]*sarama.ConfigEntry, error) {
+		return adminapi.SettingsOf(broker, adminapi.OneBroker(id), AdvertisedKey)
+	})
+	if err != nil {
+		return fmt.Errorf("it is unreachable at its newly advertised address %s: %w", address, err)
+	}
+	return nil
 }
 
 // watch returns an error unless a broker responds throughout a period, and is still registered afterwards.
 func (b Brokers) watch(ctx context.Context, before cluster.View, id int32, period time.Duration) error {
 	for end := time.Now().Add(period); time.Now().Before(end); {
-		if err := cmp.Or(timeout.Pause(ctx, probeInterval), b.probe(ctx, before.Brokers[id])); err != nil {
+		if err := cmp.Or(timeout.Pause(ctx, probeInterval), b.probe(ctx, id, before.Brokers[id])); err != nil {
 			return err
 		}
 	}
 	return rollout.Wait(ctx, timeout.Scaled(ctx, applyTimeout), func(ctx context.Context) error {
 		v, err := b.Admin.View(ctx)
-		if err == nil && !v.Registered(id) {
+		if err != nil {
+			return err
+		}
+		if !v.Registered(id) {
 			return backoff.Permanent(errors.New("it is no longer registered"))
 		}
-		return err
+		return backoff.Permanent(b.probeAdvertised(ctx, id, before.Brokers[id], v))
 	}, nil)
 }

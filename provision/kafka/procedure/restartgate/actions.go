@@ -36,7 +36,10 @@ func (r Roll) Actions() fleet.Actions {
 	release := strings.Trim(r.conversionText()+"; "+textIf(len(r.Leaving) > 0, textDepart), "; ")
 	return fleet.Actions{
 		BeforeStart: prepare,
-		BeforeFirst: []fleet.Action{fleet.OnCluster(textIf(len(r.Dynamic) > 0, "lower or pin min.insync.replicas"), r.holdMinISR)},
+		BeforeFirst: []fleet.Action{
+			fleet.OnCluster("", r.revertListeners), // the plan lists each deletion
+			fleet.OnCluster(textIf(len(r.Dynamic) > 0, "lower or pin min.insync.replicas"), r.holdMinISR),
+		},
 		CanStop: fleet.Around{
 			Before: []fleet.Action{r.clearPostponed(), fleet.OnCluster(repair, r.repair), r.steerRebuilds()},
 			After:  append([]fleet.Action{fleet.OnMachine(release, r.release)}, fleet.Only(r.Declares, prepare...)...),

@@ -26,15 +26,22 @@ func (r Roll) FinalSteps(ctx context.Context, restarts []machine.Plan) (map[stri
 			all[names[i]] = SettingSteps(files)
 		}
 	}
-	outdated, err := r.Outdated(ctx, restarted)
+	listeners, others := r.listenerOverrides(ctx)
+	for name, settings := range listeners {
+		for _, step := range WithdrawalSteps(slices.Sorted(maps.Keys(settings))) {
+			step.Phase = machine.Stage
+			all[name] = append(all[name], step)
+		}
+	}
+	outdated, err := others.Outdated(ctx, restarted)
 	for name, settings := range outdated {
 		all[name] = append(all[name], SettingSteps(settings)...)
 	}
 	if err != nil {
 		return all, err
 	}
-	obsolete, err := r.StaleOverrides(ctx)
-	for name, settings := range obsolete {
+	obsolete, err := others.StaleOverrides(ctx)
+	for name, settings := range r.firstDeletions(ctx, obsolete) {
 		all[name] = append(all[name], WithdrawalSteps(settings)...)
 	}
 	if err != nil {
@@ -61,6 +68,20 @@ func (r Roll) FinalSteps(ctx context.Context, restarts []machine.Plan) (map[stri
 		all[""] = append(all[""], rebuild.FinalStep(id))
 	}
 	return all, err
+}
+
+// firstDeletions keeps a cluster-wide override only for the first broker, which deletes it for all.
+func (r Roll) firstDeletions(ctx context.Context, overrides map[string][]string) map[string][]string {
+	all, deleted := map[string][]string{}, map[string]bool{}
+	for _, name := range slices.Sorted(maps.Keys(overrides)) {
+		sources, _ := r.Admin.SettingSources(ctx, r.Brokers[name], overrides[name]) // without them, the plan may repeat a step
+		for _, key := range overrides[name] {
+			if _, own := sources.PerBroker[key]; own || !deleted[key] || sources.ClusterWide[key] == "" {
+				all[name], deleted[key] = append(all[name], key), true
+			}
+		}
+	}
+	return all
 }
 
 // restartedNodes returns the machines whose broker, and whose dedicated controller, does not keep running. A machine with both

@@ -19,7 +19,6 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/client/login"
-	"weir/provision/kafka/client/registry"
 	"weir/provision/kafka/procedure/reconfigure"
 	"weir/provision/kafka/security/certificate"
 	"weir/provision/machine"
@@ -32,7 +31,7 @@ import (
 type Settings struct {
 	// Dynamic holds the declared dynamic settings, by broker ID; see [kafka.Dynamic].
 	Dynamic map[int32]map[string]string
-	// Removed holds, by broker ID, the names of settings that were removed from server.properties. A dynamic
+	// Removed holds, by broker ID, the settings that were removed from server.properties or would override it. A dynamic
 	// value survives restarts until it is deleted.
 	Removed map[int32][]string
 	// Renewals holds the certificates that the running brokers should present; see [kafka.Renewals].
@@ -50,6 +49,9 @@ type Settings struct {
 
 // applyDynamic applies the dynamic settings and renewed certificates to the running brokers.
 func (r Roll) applyDynamic(ctx context.Context) error {
+	if err := r.revertListeners(ctx); err != nil {
+		return err
+	}
 	var tried []string
 	for _, machine := range slices.Sorted(maps.Keys(r.Brokers)) {
 		if err := r.renew(ctx, machine); err != nil {
@@ -89,8 +91,7 @@ func (r Roll) trySettings(ctx context.Context, machine string, names []string, p
 	if period == 0 {
 		return r.setDynamic(ctx, machine)
 	}
-	b := reconfigure.Brokers{Admin: r.Admin, Store: reconfigure.Store{Access: r.Admin.Access(), Peers: r.Peers}}
-	b.Store.ZooKeeper, _ = r.Admin.Ensemble().(*registry.Registry)
+	b := reconfigure.Brokers{Admin: r.Admin, Store: r.store()}
 	err := b.Try(ctx, r.Brokers[machine], names, period, func(ctx context.Context) error { return r.setDynamic(ctx, machine) })
 	if errors.As(err, new(*reconfigure.FailedError)) {
 		return backoff.Permanent(hint.Wrap(err, "revert this change and run `ops up` before any broker restarts, because server.properties has the new value (%s)", reconfigure.Manual))
@@ -222,6 +223,7 @@ func (r Roll) Outdated(ctx context.Context, restarted []string) (map[string]map[
 // Drift lists, by machine, the settings of running brokers that differ from server.properties and that Finish
 // would revert. Settings that are not in the file are unmanaged and ignored.
 func (r Roll) Drift(ctx context.Context, s kafka.Spec) (map[string][]machine.Difference, error) {
+	listeners, r := r.listenerOverrides(ctx)
 	outdated, err := r.Outdated(ctx, nil)
 	if err != nil {
 		return nil, err
@@ -234,11 +236,10 @@ func (r Roll) Drift(ctx context.Context, s kafka.Spec) (map[string][]machine.Dif
 	for _, b := range s.WithDefaults().Brokers {
 		names := slices.Sorted(maps.Keys(outdated[b.Machine]))
 		names = append(names, stale[b.Machine]...)
+		is := listeners[b.Machine]
 		if len(names) == 0 {
-			continue
-		}
-		is, err := r.Admin.Settings(ctx, b.ID, names...)
-		if err != nil {
+			names = slices.Sorted(maps.Keys(is))
+		} else if is, err = r.Admin.Settings(ctx, b.ID, names...); err != nil {
 			return nil, err
 		}
 		for _, name := range names {
