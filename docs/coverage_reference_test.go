@@ -37,7 +37,7 @@ var coverage = []struct{ feature, tests string }{
 	{"Changes while a machine is down", "TestOutages, TestUp_AppliesChangesWhileMachineIsDown_Soak"},
 	{"Random sequences of commands, compared with the acknowledged records", "TestRandom, TestDays_KRaft_Soak, TestDays_ZooKeeper_Soak, TestDays_Pulumi_Soak"},
 	{"The preview matches the update", "TestRandom, Preview_MatchesUp"},
-	{"The counts of expiring records, and harmful settings", "TestExpiry_Soak, TestHarmfulSettings_Soak"},
+	{"The counts of expiring records, and harmful settings", "TestExpiry_Soak, TestHarmfulSettings_Soak, TestSettings_DeadAdvertisedAddress_Soak"},
 	{"Drift and `ops repair`", smoke + "/alert and repair, Drift_ReportedAndRepairedWithMinimalRestarts, TestRepair_Soak"},
 	{"Faults in `ops status`, `doctor` and `verify`", "Verify_ReportsFaults, TestHealth_CommandsAgree_Soak, TestDamage_UnfinishedSetup_Soak"},
 	{"Damaged replicas and controllers, and harmful dynamic settings", "TestDamage_CombinedNodes_Soak, TestDamage_DedicatedControllers_Soak, TestDamage_ZooKeeper_Soak"},

@@ -5,9 +5,12 @@ package e2e
 import (
 	"context"
 	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/IBM/sarama"
 
 	"weir/infra/stack"
 	"weir/infra/stack/stacktest"
@@ -97,6 +100,30 @@ func TestUp_RejectsInvalidJVMOptionBeforeRestart_Soak(t *testing.T) {
 		t.Errorf("up ended after %s: that is no better than waiting", took)
 	}
 	l.finish(t)
+}
+
+func TestSettings_DeadAdvertisedAddress_Soak(t *testing.T) {
+	p := cluster(t)
+	ops := func(code int, line string) string {
+		t.Helper()
+		return p.mustOps(t, code, append(strings.Fields(line), "--stack", stackName)...).all()
+	}
+	host, _, _ := strings.Cut(brokers[2], ":")
+	dead := "PLAINTEXT://" + host + ":9099"
+	wantAll(t, ops(1, "config set broker 2 --yes advertised.listeners="+dead), "newly advertised address", "were restored")
+	ops(0, "verify --exit-when-healthy --interval 1s --timeout 3m")
+
+	const unset = "config set broker 2 --unset advertised.listeners"
+	for _, fix := range []string{"up --no-verify", unset} {
+		on(t, machine("weir-3"), "/opt/weir/kafka/current/bin/kafka-configs.sh --bootstrap-server "+brokers[2]+" --alter --broker 2 --add-config advertised.listeners="+dead)
+		eventually(t, "the address is advertised", func() bool {
+			registered, _, _ := admin(t).DescribeCluster()
+			return slices.ContainsFunc(registered, func(b *sarama.Broker) bool { return b.Addr() == host+":9099" })
+		})
+		wantAll(t, ops(10, "doctor"), "the dynamic setting advertised.listeners overrides server.properties", "--unset advertised.listeners")
+		ops(0, fix+" --yes")
+		ops(0, "verify --exit-when-healthy --interval 1s --timeout 3m")
+	}
 }
 
 // stopAll stops all brokers and then ZooKeeper.

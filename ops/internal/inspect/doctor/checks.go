@@ -8,7 +8,7 @@ import (
 )
 
 // Causes records the findings of the health checks that must be fixed before any service is started: broken connections,
-// frozen processes, damaged files, and deleted topics, which a repair would recreate empty.
+// frozen processes, damaged files, harmful settings, and deleted topics, which a repair would recreate empty.
 func (r *Report) Causes(checks report.Report) {
 	for _, c := range checks.Checks {
 		for _, f := range ownFindings(c) {
@@ -22,6 +22,8 @@ func (r *Report) Causes(checks report.Report) {
 			case report.DamagedFile:
 				r.add("machine", f.Machine, Bad, f.Found, fixOf(f))
 				r.damaged = append(r.damaged, strings.Split(f.Machine, ", ")...)
+			case report.HarmfulSetting:
+				r.add("cluster", "settings", Bad, describe(f), fixOf(f))
 			case report.MissingTopic:
 				r.add("cluster", c.Name, Bad, f.Found, fixOf(f))
 			}
@@ -70,7 +72,7 @@ func ownFindings(c report.Result) []report.Finding {
 // explains reports whether a recorded problem is the same as a finding, or its likely cause.
 func (r *Report) explains(f report.Finding) bool {
 	switch f.Kind {
-	case report.Frozen, report.Disconnected, report.DamagedFile, report.MissingTopic, report.OfflinePartition, report.UnfinishedRestore:
+	case report.Frozen, report.Disconnected, report.DamagedFile, report.HarmfulSetting, report.MissingTopic, report.OfflinePartition, report.UnfinishedRestore:
 		return true
 	}
 	if f.Cause {

@@ -34,6 +34,7 @@ func TestDiagnosis_AgreesWithChecks(t *testing.T) {
 	cut := report.Finding{Kind: report.Disconnected, Machine: "a", Found: "a cannot reach broker 1", Next: "check the firewalls"}
 	frozen := report.Finding{Kind: report.Frozen, Machine: "a", Found: "process 1 is frozen", Next: "`ops exec`"}
 	deleted := report.Finding{Kind: report.MissingTopic, Found: "topic t does not exist", Next: "restore it"}
+	limit := report.Finding{Kind: report.HarmfulSetting, Found: "the limit rejects every write", Next: "raise it", Cause: true}
 	deleteTopic := func(s *status.Status) { s.Topics = []status.Topic{{Name: "t", Declared: true}} }
 	const wait = "wait for startup"
 	for name, c := range map[string]struct {
@@ -52,6 +53,7 @@ func TestDiagnosis_AgreesWithChecks(t *testing.T) {
 		"starting":          {silenceBroker, []report.Finding{lagging}, []string{"on a started 9 s ago; " + wait, "1 problem"}, "ops repair"},
 		"stopped":           {stopBroker, []report.Finding{lagging}, []string{"run `ops repair`", "1 problem"}, wait},
 		"deleted topic":     {deleteTopic, []report.Finding{deleted}, []string{"restore it", "1 problem"}, wait},
+		"setting first":     {stopBroker, []report.Finding{limit}, []string{"raise it", "ops repair", "2 problems"}, wait},
 		"restore first":     {stopBroker, []report.Finding{deleted}, []string{"restore it", "ops repair"}, wait},
 		"incomplete check":  {nil, []report.Finding{report.Unchecked("a", "the mounts", errors.New("failed"))}, []string{"cannot check the mounts"}, "ops doctor"},
 		"hidden finding":    {nil, []report.Finding{{Kind: report.OfflinePartition}}, []string{"run `ops verify`"}, "no problems"},

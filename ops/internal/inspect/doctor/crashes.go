@@ -80,7 +80,7 @@ func (r *Report) crashFix(name string, dirs []string, cause string) string {
 	}
 	switch {
 	case r.failed("cluster", "settings"):
-		return "remove the dynamic setting first, as described above"
+		return "correct the setting first, as described above"
 	case r.needsUpdate && len(r.UnappliedEdits) > 0:
 		return "if the unfinished update caused this, correct or revert its edits (" + phrase.List(r.UnappliedEdits) + "), then run `ops up`"
 	case strings.Contains(cause, "OutOfMemoryError"):

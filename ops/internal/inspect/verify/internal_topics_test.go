@@ -13,7 +13,7 @@ func TestInternalWarnings(t *testing.T) {
 		{"__consumer_offsets", "compact", "1048588", ""},
 		{"__consumer_offsets", "", "", ""},
 		{"__consumer_offsets", "delete", "1048588", "needs cleanup.policy: compact, but has delete"},
-		{"__consumer_offsets", "compact", "100", "max.message.bytes=100 is below"},
+		{"__consumer_offsets", "compact", "200", "max.message.bytes=200 is below"},
 		{"clicks", "delete", "100", ""},
 	} {
 		effective := map[string]string{policySetting: c.policy, "max.message.bytes": c.size}
@@ -25,7 +25,7 @@ func TestInternalWarnings(t *testing.T) {
 }
 
 func TestInternalWarnings_NameTheBrokersSizeLimitOnce(t *testing.T) {
-	inherited := topicSettings{effective: map[string]string{"max.message.bytes": "10"}}
+	inherited := topicSettings{effective: map[string]string{"max.message.bytes": "200"}}
 	got := internalWarnings(settings{topics: map[string]topicSettings{"__consumer_offsets": inherited, "__transaction_state": inherited}})
 	if want := "`ops config set broker all --unset message.max.bytes`"; len(got) != 1 || !strings.Contains(got[0], want) {
 		t.Errorf("got %q, want one warning with %s", got, want)

@@ -8,9 +8,15 @@ import (
 	"sync"
 	"time"
 
+	"github.com/IBM/sarama"
+
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
+	"weir/ops/internal/opsconn"
+	"weir/provision/kafka"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/procedure/peers"
+	"weir/provision/kafka/procedure/reconfigure"
 	"weir/provision/message/phrase"
 	"weir/provision/remote/parallel"
 )
@@ -43,10 +49,12 @@ func checkListeners(ctx context.Context, c *checker, r *recorder) {
 		return
 	}
 	r.addMachines(brokerMachines(c.cluster)...)
-	r.fail(c.evalAdvertised(*a.kafka)...)
+	wg.Go(func() {
+		r.fail(parallel.Map(c.evalAdvertised(*a.kafka), func(f report.Finding) report.Finding { return c.withOverride(ctx, f) })...)
+	})
 	advertised := map[string]status.Broker{}
 	for _, b := range a.kafka.Brokers {
-		if b.Registered {
+		if b.Registered && b.Advertised == b.Address {
 			advertised[b.Advertised] = b
 		}
 	}
@@ -76,12 +84,31 @@ func (c *checker) evalAdvertised(k status.Kafka) (f []report.Finding) {
 	return f
 }
 
+// withOverride adds the cause to the finding of a wrong address, if the broker reports a dynamic setting at its declared address.
+func (c *checker) withOverride(ctx context.Context, f report.Finding) report.Finding {
+	if !has(c.cluster, kafka.IncrementalConfig) {
+		return f
+	}
+	ctx, cancel := c.bounded(ctx, adminLimit, "no response within")
+	defer cancel()
+	id := c.cluster.Kafka.Brokers[f.Machine]
+	entries, _ := opsconn.WithBroker(ctx, c.Session, f.Machine, func(b *sarama.Broker) ([]*sarama.ConfigEntry, error) {
+		return adminapi.SettingsOf(b, adminapi.OneBroker(id), reconfigure.AdvertisedKey)
+	})
+	if len(entries) == 1 && entries[0].Source == sarama.SourceDynamicBroker {
+		f.Found += ", because the dynamic setting " + reconfigure.AdvertisedKey + " overrides server.properties"
+		f.Kind, f.Cause = report.HarmfulSetting, true
+		f.Next = fmt.Sprintf("`ops config set broker %d --unset %s`", id, reconfigure.AdvertisedKey)
+	}
+	return f
+}
+
 // dialFromHere connects to each listener without SSH. If none is reachable, this host is outside the cluster's
 // network, which is not a failure.
 func (c *checker) dialFromHere(ctx context.Context, advertised map[string]status.Broker, r *recorder) {
 	addresses := slices.Sorted(maps.Keys(advertised))
 	failed := parallel.Map(addresses, func(address string) error { return c.dialDirect(ctx, address) })
-	if !slices.Contains(failed, nil) {
+	if len(failed) > 0 && !slices.Contains(failed, nil) {
 		r.note("no listener is reachable without SSH; this host appears to be outside the cluster's network")
 		return
 	}

@@ -39,7 +39,7 @@ const (
 // checkPartitions passes if every partition, also of an internal topic, has a leader, has all replicas
 // in sync and satisfies min.insync.replicas. Internal topics must have three replicas. If the brokers have
 // racks, no partition may have all of its replicas in one rack. No in-sync replica may have deleted unexpired records
-// that its leader still has. The check warns about topics that need every
+// that its leader still has. No message size limit may reject every write or offset commit. The check warns about topics that need every
 // replica to accept a write.
 func checkPartitions(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("waiting for a broker to describe the partitions")
@@ -57,7 +57,7 @@ func checkPartitions(ctx context.Context, c *checker, r *recorder) {
 		if s, err = c.settings(ctx, from, a); err != nil {
 			s.err = err
 		}
-		return slices.Concat(evalUnresponsiveLeaders(c.cluster, *a.kafka, topics), evalReplicas(c.cluster, topics, s.moving, c.unfinished.ResumeDrain), evalMinISR(c.cluster, topics, s), evalInternal(c.cluster, topics), evalRacks(c.cluster, *a.kafka, topics))
+		return slices.Concat(evalUnresponsiveLeaders(c.cluster, *a.kafka, topics), evalReplicas(c.cluster, topics, s.moving, c.unfinished.ResumeDrain), evalMinISR(c.cluster, topics, s), evalSizeLimits(c.cluster, s), evalInternal(c.cluster, topics), evalRacks(c.cluster, *a.kafka, topics))
 	})...)
 	if s.err != nil {
 		r.fail(c.uncheckedCluster(minISRSetting, s.err))
@@ -228,6 +228,9 @@ func internalWarnings(s settings) (all []string) {
 
 // sizeWarning describes a low size limit of an internal topic. An inherited limit also affects the other topics, so it names the brokers' setting.
 func sizeWarning(name string, t topicSettings) string {
+	if rejected(t.effective[config.TopicSizeKey], name == offsetsTopic) != "" { // evalSizeLimits reports it
+		return ""
+	}
 	if warning := config.SizeWarning(t.overrides, config.TopicSizeKey); warning != "" {
 		return fmt.Sprintf("topic %s: %s; raise it with `ops config set topic %s max.message.bytes=1048588`", name, warning, name)
 	}

@@ -43,12 +43,14 @@ const topicConfigSources = 3
 // settings holds the effective configs and the reassignments in progress.
 type settings struct {
 	// topics holds each topic's configs: all of them for declared topics, and only the configs for writes,
-	// tiering and restores for other topics, and the policy and size limit of internal topics.
+	// tiering and restores for other topics, and the policy of internal topics.
 	topics map[string]topicSettings
 	// throttled holds the undeclared broker-level throttles, by machine.
 	throttled map[string][]string
 	// trials holds the broker that overrides each setting because of an unfinished trial.
 	trials map[string]int32
+	// sizeLimits holds each broker's message.max.bytes, by machine.
+	sizeLimits map[string]sarama.ConfigEntry
 	// untiered lists the machines whose brokers run without tiered storage.
 	untiered []string
 	// moving holds the partitions that are being reassigned, by topic. It is nil if the controller did not
@@ -87,7 +89,7 @@ func (c *checker) settings(ctx context.Context, from time.Time, a clusterMetadat
 }
 
 func (c *checker) querySettings(a clusterMetadata) settings {
-	s := settings{topics: map[string]topicSettings{}, throttled: map[string][]string{}, moving: map[string][]int32{}}
+	s := settings{topics: map[string]topicSettings{}, throttled: map[string][]string{}, moving: map[string][]int32{}, sizeLimits: map[string]sarama.ConfigEntry{}}
 	if !has(c.cluster, kafka.IncrementalConfig) {
 		s.queryRegistry(c, names(a.topics))
 		return s // old brokers do not report configs, or omit their source
@@ -126,7 +128,7 @@ func (c *checker) querySettings(a clusterMetadata) settings {
 				s.untiered = append(s.untiered, b.Machine)
 			}
 			maps.Copy(s.topics, found.topics)
-			s.trials = found.trials
+			s.trials, s.sizeLimits[b.Machine] = found.trials, found.sizeLimit
 		})
 	}
 	wg.Wait()
@@ -204,15 +206,16 @@ type brokerSettings struct {
 	topics    map[string]topicSettings
 	throttled []string
 	untiered  bool
+	sizeLimit sarama.ConfigEntry
 	trials    map[string]int32
 	// refused is the first error for a single topic or for the broker.
 	refused error
 }
 
-// queryBrokerSettings fetches one broker's throttles, whether it has tiered storage, and the configs of the given topics.
+// queryBrokerSettings fetches one broker's throttles and size limit, whether it has tiered storage, and the configs of the given topics.
 func (c *checker) queryBrokerSettings(machine string, topics []string) (brokerSettings, error) {
 	self := adminapi.OneBroker(c.cluster.Kafka.Brokers[machine])
-	queries := []adminapi.ConfigQuery{{Subject: self, Names: slices.Concat(adminapi.BrokerThrottles, []string{kafka.TieredStorageKey})}, {Subject: adminapi.AllBrokers()}}
+	queries := []adminapi.ConfigQuery{{Subject: self, Names: slices.Concat(adminapi.BrokerThrottles, []string{kafka.TieredStorageKey, config.BrokerSizeKey})}, {Subject: adminapi.AllBrokers()}}
 	declared := map[string]bool{ProbeTopic: true}
 	for _, t := range c.cluster.Topics {
 		declared[t.Name] = true
@@ -220,9 +223,9 @@ func (c *checker) queryBrokerSettings(machine string, topics []string) (brokerSe
 	for _, topic := range topics {
 		q := adminapi.ConfigQuery{Subject: adminapi.Topic(topic)}
 		if !declared[topic] {
-			q.Names = slices.Concat([]string{minISRSetting, kafka.TieredTopicKey, kafka.RestoreMarker}, adminapi.TopicThrottles)
+			q.Names = slices.Concat([]string{minISRSetting, config.TopicSizeKey, kafka.TieredTopicKey, kafka.RestoreMarker}, adminapi.TopicThrottles)
 			if internaltopic.Reserved(topic) {
-				q.Names = append(q.Names, policySetting, config.TopicSizeKey)
+				q.Names = append(q.Names, policySetting)
 			}
 		}
 		queries = append(queries, q)
@@ -243,6 +246,9 @@ func (c *checker) queryBrokerSettings(machine string, topics []string) (brokerSe
 			out.trials = reconfigure.Unfinished(a.Records)
 		case a.Subject == self:
 			for _, e := range a.Settings {
+				if e.Name == config.BrokerSizeKey {
+					out.sizeLimit = *e
+				}
 				out.untiered = out.untiered || e.Name == kafka.TieredStorageKey && !kafka.IsTrue(e.Value)
 				undeclared := e.Source == sarama.SourceDynamicDefaultBroker && c.cluster.Kafka.Throttles[e.Name] == ""
 				if e.Value != "" && (undeclared || e.Source == sarama.SourceDynamicBroker) && slices.Contains(adminapi.BrokerThrottles, e.Name) {

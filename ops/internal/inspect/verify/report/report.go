@@ -140,6 +140,8 @@ const (
 	UnfinishedRestore
 	// TopicDrift is a setting of a declared topic that differs from the declaration.
 	TopicDrift
+	// HarmfulSetting is a broker setting that makes clients fail.
+	HarmfulSetting
 	// DamagedFile explains why a node crashes, or would at its next start.
 	DamagedFile
 )
