@@ -8,14 +8,12 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"net"
 	"strings"
-	"time"
 
 	"github.com/go-zookeeper/zk"
 
 	"weir/provision/remote"
-	"weir/provision/remote/timeout"
+	"weir/provision/zookeeper/session"
 )
 
 // Registry implements [cluster.Registry]. It reads the controller, brokers and topic settings from ZooKeeper,
@@ -31,51 +29,13 @@ type Registry struct {
 	Tool func(ctx context.Context, program string, args ...string) (string, error)
 }
 
-const (
-	// registrySession is the ZooKeeper session timeout. Sessions are never reused.
-	registrySession = 10 * time.Second
-	// registryTimeout is the timeout for one operation. A healthy ensemble responds within milliseconds, but
-	// the library would retry connecting forever.
-	registryTimeout = 8 * time.Second
-)
-
 // ChangesTopics reports whether the registry has both an ensemble and a machine with Kafka's tools.
 func (r Registry) ChangesTopics() bool { return len(r.ZooKeeper) > 0 && r.Tool != nil }
 
 // WithSession runs op in a new ZooKeeper session.
 func (r Registry) WithSession(ctx context.Context, op func(*zk.Conn) error) error {
-	ctx, cancel := timeout.LimitTo(ctx, registryTimeout, "the ensemble did not respond within")
-	defer cancel()
-	conn, _, err := zk.Connect(r.ZooKeeper, registrySession, zk.WithLogger(silentLog{}), zk.WithLogInfo(false),
-		zk.WithDialer(func(network, address string, limit time.Duration) (net.Conn, error) {
-			ctx, cancel := context.WithTimeout(ctx, limit)
-			defer cancel()
-			return r.Dialer.DialContext(ctx, network, address)
-		}))
-	if err != nil {
-		return fmt.Errorf("zookeeper %s: %w", strings.Join(r.ZooKeeper, ","), err)
-	}
-	defer conn.Close()
-	done := make(chan error, 1)
-	go func() { done <- op(conn) }()
-	select {
-	case err = <-done:
-	case <-ctx.Done():
-		conn.Close() // unblock op and wait for it, because it writes to the caller's results
-		<-done
-		err = context.Cause(ctx)
-	}
-	if err != nil {
-		return fmt.Errorf("zookeeper %s: %w", strings.Join(r.ZooKeeper, ","), err)
-	}
-	return nil
+	return session.Run(ctx, r.Dialer, r.ZooKeeper, op)
 }
-
-// silentLog discards the library's log of connection attempts. The outcome is in the returned error.
-type silentLog struct{}
-
-// Printf implements zk.Logger.
-func (silentLog) Printf(string, ...any) {}
 
 // Path returns a znode path under the cluster's chroot.
 func (r Registry) Path(path ...string) string { return r.Chroot + "/" + strings.Join(path, "/") }

@@ -42,11 +42,8 @@ func (r Registry) BrokerSettings(ctx context.Context) (map[string]map[string]str
 func (r Registry) AlterBroker(ctx context.Context, of adminapi.Subject, c adminapi.Change) error {
 	entity := "brokers/" + cmp.Or(of.Name, allBrokers)
 	return r.WithSession(ctx, func(conn *zk.Conn) error {
-		var controller struct {
-			KRaftEpoch int `json:"kraftControllerEpoch"`
-		}
-		if r.Read(conn, &controller, "controller") == nil && controller.KRaftEpoch > 0 {
-			return errors.New("the settings belong to the KRaft controllers of a migration")
+		if r.migrating(conn) {
+			return ErrMigrating
 		}
 		var node settingsNode
 		text, stat, err := conn.Get(r.Path("config", entity))

@@ -88,6 +88,7 @@ END {
   if (metadata in active && !(metadata in oldest) && !reported[metadata]++) print "nolog", first, metadata, "has no segment"
   if (metadata in oldest && substr(oldest[metadata], 1, 20) + 0 > substr(snapshot, 1, 20) + 0) damaged(metadata, metadata, "has no snapshot")
   if (bytes[metadata "/" snapshot] > 0 && snapshot != "") print "snapshot", home[metadata], metadata "/" snapshot
+  # In ZooKeeper mode, a broker writes a missing meta.properties or partition.metadata again.
   for (dir in used) {
     if (dir in identity ? identity[dir] == 0 : kraft) print "identity", dir, "meta.properties", (dir in identity ? "is empty" : "is missing")
   }

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"weir/provision/kafka"
+	"weir/provision/machine/unit"
 	"weir/provision/remote"
 )
 
@@ -109,7 +110,7 @@ func (d Disk) MetadataDamage(ctx context.Context) (Damage, error) {
 
 func (d Disk) damage(ctx context.Context, logs string) (all Damage, _ error) {
 	text := d.dirArguments() + fmt.Sprintf("unit=%s config=%s logs=%s rules=%s\n",
-		remote.Quote(cmp.Or(d.Unit, kafka.Unit)), remote.Quote(d.Config), remote.Quote(logs), remote.Quote(damageRules)) + damageScript
+		remote.Quote(cmp.Or(d.Unit, kafka.Unit)), remote.Quote(d.Config), remote.Quote(logs), remote.Quote(damageRules)) + unit.FilesScript + damageScript
 	res, err := d.Machine.Run(ctx, remote.Script{Step: "inspect the node's files", Text: text, Root: true, Limit: maxListingBytes})
 	if err != nil {
 		return nil, err

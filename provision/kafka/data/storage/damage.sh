@@ -1,41 +1,9 @@
 # Prints "KIND DIRECTORY PATH PROBLEM", separated by tabs, for each damaged file of the node in $unit, whose log directories are "$@".
 # The kind "nojournal" instead means that journalctl has failed.
 # $logs is a pattern for the names of the logs to inspect. The node's other files are inspected only if it is "*".
-: "${unit:?}" "${config?}" "${logs:?}"
-export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
-set -f
-shown=$(systemctl show --property=User,MainPID,ActiveState,FragmentPath,ExecStart,ReadWritePaths,InvocationID -- "$unit") || exit
-property() { printf '%s\n' "$shown" | sed -n "s/^$1=//p"; }
-user=$(property User) pid=$(property MainPID)
-uid=$(id -u -- "${user:-root}") && gid=$(id -g -- "${user:-root}") || exit
-if [ "$(property ActiveState)" != active ]; then pid=0; fi
+# It needs the functions of the unit's files.sh.
+: "${pid?}" "${uid:?}" "${config?}" "${logs:?}"
 kraft=$(grep -cs '^process\.roles=.' -- "$config")
-printf 'user\t%s\n' "${user:-root}"
-
-as_user() { if [ "$(id -u)" = "$uid" ]; then "$@"; else setpriv --reuid="$uid" --regid="$gid" --init-groups -- "$@"; fi; }
-
-# needs TEST PATH [text] tests the access from the parent directory, which only the unit may be able to reach.
-needs() {
-  if [ ! -e "$2" ]; then problem='is missing'
-  elif [ -f "$2" ] && [ ! -s "$2" ]; then problem='is empty'
-  elif [ -n "${3-}" ] && [ -n "$(tail -c 1 -- "$2")" ]; then problem='ends in the middle of a line'
-  elif (cd "${2%/*}/" && as_user test "$1" "./${2##*/}"); then return
-  else problem="is not accessible to $user"; fi
-  printf 'installation\t%s\t%s\t%s\n' "${2%/*}" "${2##*/}" "$problem"
-}
-
-installation() {
-  if [ -z "$(property FragmentPath)" ]; then return; fi
-  needs -e "$(property FragmentPath)" text
-  for program in $(property ExecStart | sed -n 's|^{ path=\(/[^ ]*\) ;.*|\1|p'); do needs -x "$program"; done
-  for dir in $(property ReadWritePaths); do
-    case " $* " in *" $dir "*) continue ;; esac
-    case $dir in /*) needs -w "$dir" ;; esac
-  done
-  if [ -z "$config" ]; then return; fi
-  needs -r "$config" text
-  { sed '/^#/d' -- "$config" | grep -o "[=:]${config%/*}/[[:alnum:]._/-]*" | sort -u; } 2>/dev/null | while read -r file; do needs -r "${file#?}"; done
-}
 
 # Kafka keeps every segment open, with the file position at the end of its records. In a container, only the process's own user can
 # list its open files.

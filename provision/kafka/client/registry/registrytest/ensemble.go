@@ -32,8 +32,8 @@ type node struct {
 
 // ZooKeeper request and error codes (ZooDefs.OpCode, KeeperException.Code).
 const (
-	opCreate, opDelete, opExists, opGet, opSet, opPing, opChildren, opClose = 1, 2, 3, 4, 5, 11, 12, -11
-	noNode, nodeExists                                                      = -101, -110
+	opCreate, opDelete, opExists, opGet, opSet, opSync, opPing, opChildren, opClose = 1, 2, 3, 4, 5, 9, 11, 12, -11
+	noNode, nodeExists                                                              = -101, -110
 )
 
 // DialContext implements remote.Dialer.
@@ -114,6 +114,9 @@ func (e *Ensemble) handle(op int32, in *message) (code int32, out message) {
 		return 0, nil
 	}
 	at := in.takeText()
+	if op == opSync {
+		return 0, *out.text(at)
+	}
 	if op == opCreate {
 		if e.Has(at) {
 			return nodeExists, nil
@@ -145,7 +148,7 @@ func (e *Ensemble) handle(op int32, in *message) (code int32, out message) {
 
 func (e *Ensemble) children(at string) (names []string) {
 	for p := range e.nodes {
-		if path.Dir(p) == at {
+		if path.Dir(p) == at && p != at {
 			names = append(names, path.Base(p))
 		}
 	}
