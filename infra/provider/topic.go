@@ -339,11 +339,20 @@ func (t Topic) previewCreation(ctx context.Context, want TopicArgs, declared top
 	var plan runlog.Plan
 	if !errors.Is(err, kafka.ErrNoTopic) {
 		plan.Note = "if the topic already exists, it will be adopted"
-	} else if err := declared.CheckCreate(); err != nil {
+	} else if err := t.checkCreate(ctx, want, declared); err != nil {
 		return err
 	}
 	planCluster(ctx, plan, nil, declared.CreateStep())
 	return ctx.Err()
+}
+
+func (t Topic) checkCreate(ctx context.Context, a TopicArgs, declared topics.Topic) error {
+	a.Brokers, _ = t.env.existingBrokers(a.Brokers)
+	admin, err := a.admin(ctx, t.env)
+	if err != nil {
+		return err
+	}
+	return declared.CheckCreate(ctx, admin)
 }
 
 // describe fetches the topic from the cluster. It fails without a request if the brokers do not exist yet.

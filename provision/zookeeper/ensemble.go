@@ -26,7 +26,7 @@ type Ensemble struct {
 	Dialer func(machine string) remote.Dialer
 	// Leaving lists the members that are no longer declared; see [Leaver].
 	Leaving []DepartingMember
-	// Spec and Runner are needed only by Steps. Runner runs scripts on a member's machine.
+	// Spec and Runner are needed by Steps and by the checks of the data. Runner runs scripts on a member's machine.
 	Spec   Spec
 	Runner func(machine string) remote.Runner
 
@@ -92,7 +92,8 @@ func (e Ensemble) Conditions() rollout.Conditions {
 func (e Ensemble) Healthy(ctx context.Context) error { return Check(e.ProbeAll(ctx)).Err() }
 
 // CanStop is the health gate before a machine is changed. A member that is or may be serving can be stopped
-// only while all others are serving. A member that is not serving can always be stopped, because the change may
+// only while all others are serving, and all have the same data and intact files.
+// A member that is not serving can always be stopped, because the change may
 // be what repairs it. Differing server lists are tolerated, because they converge by the end of a change.
 func (e Ensemble) CanStop(ctx context.Context, machine string) error {
 	e = e.during(machine, true)
@@ -106,7 +107,10 @@ func (e Ensemble) CanStop(ctx context.Context, machine string) error {
 		}
 		return f.Err()
 	}
-	return e.checkListsUpdated(ctx, results, machine)
+	if err := e.checkListsUpdated(ctx, results, machine); err != nil {
+		return err
+	}
+	return e.checkData(ctx, results)
 }
 
 // unresponsive reports whether the machine's member did not respond but may still be serving.

@@ -46,6 +46,11 @@ type Status struct {
 	Outstanding int `json:"outstanding"`
 	// Membership lists the member's sorted server.N lines. It is empty before ZooKeeper 3.5.
 	Membership []string `json:"membership,omitempty"`
+	// Nodes is the number of znodes.
+	Nodes int `json:"-"`
+
+	// These are the directories of the running process, if it reports them.
+	snapshotDir, logDir string
 }
 
 // NotServingError is returned when a member is running but has no quorum, or rejects the command.
@@ -56,20 +61,28 @@ func (e *NotServingError) Error() string { return "not serving requests: " + e.R
 // Probe returns the status of the member at address (host:port), using two connections. If the member responds
 // but is not serving, the error is a *NotServingError.
 func Probe(ctx context.Context, dial remote.Dialer, address string) (Status, error) {
-	resp, err := sendCommand(ctx, dial, address, "srvr")
+	s, err := server{address, dial}.status(ctx)
 	if err != nil {
 		return Status{}, err
 	}
-	s, err := parseServer(resp)
-	if err != nil {
-		return Status{}, err
-	}
-	resp, err = sendCommand(ctx, dial, address, "conf")
+	resp, err := sendCommand(ctx, dial, address, "conf")
 	if err != nil {
 		return Status{}, err
 	}
 	s.ID, s.Membership = parseConf(resp)
+	if conf := maps.Collect(lines(resp, "=")); strings.HasSuffix(conf["dataDir"], version2) {
+		s.snapshotDir, s.logDir = conf["dataDir"], conf["dataLogDir"]
+	}
 	return s, nil
+}
+
+// status returns the part of the status that srvr reports.
+func (s server) status(ctx context.Context) (Status, error) {
+	resp, err := sendCommand(ctx, s.dialer, s.address, "srvr")
+	if err != nil {
+		return Status{}, err
+	}
+	return parseServer(resp)
 }
 
 // sendCommand sends one four-letter command and reads the response until the member closes the connection.
@@ -115,7 +128,8 @@ func parseServer(resp []byte) (Status, error) {
 	if s.ZxID, err = strconv.ParseUint(fields["Zxid"], 0, 64); err != nil {
 		return Status{}, fmt.Errorf("invalid zxid %q in the ZooKeeper srvr response: %w", fields["Zxid"], err)
 	}
-	// Missing counts become 0. ZooKeeper 3.3 does not report them, and nothing depends on them.
+	// Missing counts become 0. ZooKeeper 3.3 does not report them.
+	s.Nodes, _ = strconv.Atoi(fields["Node count"])
 	s.Connections, _ = strconv.Atoi(fields["Connections"])
 	s.Outstanding, _ = strconv.Atoi(fields["Outstanding"])
 	return s, nil

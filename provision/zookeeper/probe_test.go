@@ -50,7 +50,7 @@ func TestParse_SrvrAndConfResponses(t *testing.T) {
 	}
 	got.ID, got.Membership = parseConf([]byte(confResponse))
 	want := Status{
-		Mode: Leader, Version: "3.8.4", ID: 3, ZxID: 0x100000007, Connections: 4, Outstanding: 1,
+		Mode: Leader, Version: "3.8.4", ID: 3, ZxID: 0x100000007, Connections: 4, Outstanding: 1, Nodes: 29,
 		Membership: []string{
 			"server.1=192.168.1.1:2888:3888:participant",
 			"server.2=192.168.1.2:2888:3888:participant",

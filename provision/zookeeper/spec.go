@@ -2,7 +2,7 @@
 // running ensemble is healthy.
 //
 // [States] is a pure function: the same spec always yields the same states. [Ensemble] probes the members with
-// four-letter commands, which need neither a session nor a client library.
+// four-letter commands, and [Ensemble.Inspect] checks their znodes and files.
 //
 // Dynamic reconfiguration and authentication are not supported.
 //

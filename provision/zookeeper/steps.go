@@ -20,7 +20,7 @@ import (
 	"weir/provision/remote/parallel"
 )
 
-// Steps returns the steps that bring the ensemble to its declared membership; see [path]. It keeps empty
+// Steps returns the steps that bring the ensemble to its declared membership; see [transition]. It keeps empty
 // members from forming a quorum while another member has data, because they would start over and erase that
 // member when it joins.
 //
@@ -53,9 +53,9 @@ func (e Ensemble) Steps(ctx context.Context) ([]fleet.Step, error) {
 }
 
 // path compares the serving members' server list with the declared one.
-func (e Ensemble) path(serving []ProbeResult) path {
+func (e Ensemble) path(serving []ProbeResult) transition {
 	ids, settled := listed(serving, len(e.Members))
-	p := path{unsettled: !settled}
+	p := transition{unsettled: !settled}
 	for _, a := range serving {
 		if a.Status.Mode == Leader {
 			p.leads = a.Member.Machine
@@ -171,7 +171,7 @@ func (e Ensemble) listsOldAddress(serving []ProbeResult, l DepartingMember) bool
 
 // mayJoin returns an error if a new member would win the election instead of following. That happens if it has
 // a higher epoch than the ensemble, or has data when joining a standalone server.
-func (e Ensemble) mayJoin(ctx context.Context, serving []ProbeResult, p path) error {
+func (e Ensemble) mayJoin(ctx context.Context, serving []ProbeResult, p transition) error {
 	if len(p.joining) == 0 {
 		return nil
 	}
@@ -300,13 +300,13 @@ func has(members []Member, machine string) bool {
 	return slices.ContainsFunc(members, func(m Member) bool { return m.Machine == machine })
 }
 
-// path describes a change to the server list of a running ensemble.
+// transition describes a change to the server list of a running ensemble.
 //
 // A static list is changed by restarting members, so for a while some use the old list and others the new one.
 // If the lists differ by one member, every majority of one overlaps every majority of the other. Two leaders
 // then cannot both commit, and any elected leader has all committed data. If they differ by two, three of five
 // members could elect a leader while the other two still form a majority of the old three.
-type path struct {
+type transition struct {
 	// counted lists the members in the current server list, joining the members to add, in order, and parting
 	// the members to remove.
 	counted, joining, parting []Member
@@ -316,7 +316,7 @@ type path struct {
 	leads string
 }
 
-// move is one step of a path.
+// move is one step of a transition.
 type move struct {
 	text string
 	// members is the server list after the move. off is the machine that the move removes, if any.
@@ -330,9 +330,9 @@ type move struct {
 	counted int
 }
 
-// moves returns the moves of the path. Members join before others leave, which keeps the ensemble more fault
+// moves returns the moves of the transition. Members join before others leave, which keeps the ensemble more fault
 // tolerant.
-func (p path) moves() []move {
+func (p transition) moves() []move {
 	var all []move
 	list := slices.Clone(p.counted)
 	if p.unsettled && len(p.joining)+len(p.parting) > 0 {
@@ -356,7 +356,7 @@ func (p path) moves() []move {
 	return all
 }
 
-func (p path) rank(m Member) int {
+func (p transition) rank(m Member) int {
 	if m.Machine == p.leads {
 		return 1
 	}

@@ -1,6 +1,7 @@
 package zookeeper
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"weir/provision/kafka/client/registry/registrytest"
 	"weir/provision/machine"
 	"weir/provision/machine/jvm"
 	"weir/provision/machine/layout"
@@ -54,6 +56,8 @@ func (d dialer) DialContext(context.Context, string, string) (net.Conn, error) {
 			_, _ = io.Copy(io.Discard, there)
 		case string(word) == "srvr":
 			_, _ = fmt.Fprintf(there, "Zookeeper version: %s-1, built\nZxid: %s\nMode: %s\n", d.version, d.zxid, d.mode)
+		case string(word) != "conf":
+			new(registrytest.Ensemble).Serve(io.MultiReader(bytes.NewReader(word), there), there)
 		default:
 			for _, id := range d.list {
 				_, _ = fmt.Fprintf(there, "server.%d=m%d:2888:3888:participant\n", id, id)
@@ -206,7 +210,7 @@ func TestPath_ConsecutiveMajoritiesOverlap(t *testing.T) {
 	for was := 1; was <= 7; was++ {
 		for keeps := 0; keeps <= was; keeps++ {
 			for comes := 0; comes <= 7-was; comes++ {
-				p := path{counted: all[:was], parting: all[keeps:was], joining: all[was : was+comes], leads: all[was-1].Machine}
+				p := transition{counted: all[:was], parting: all[keeps:was], joining: all[was : was+comes], leads: all[was-1].Machine}
 				before := all[:was]
 				for _, m := range p.moves() {
 					union := map[string]bool{}

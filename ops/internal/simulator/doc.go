@@ -64,7 +64,8 @@
 //     dynamic configs of a broker that was down. The plan of a change with several steps shows their net effect. Then every
 //     previewed file and service must change, the headlines must be logged in order, except for the last, waits and
 //     deletions, and no machine may be interrupted more than twice for each step.
-//   - ops repair changes nothing while an update is unfinished.
+//   - ops repair changes nothing while an update is unfinished, unless a ZooKeeper member is damaged.
+//   - No ZooKeeper member copies a diverged leader, loses its data without a quorum, or goes through an election with damaged files.
 //   - With kafka.rebuildThrottle, an update throttles a broker before it starts without its replicas, or warns. No throttle
 //     or demotion of a rebuild outlasts a successful update.
 //   - No undeclared principal has access.

@@ -96,6 +96,20 @@ var hazardous = map[string]string{
 	"no replica is rebuilt from a damaged leader":     "plain:1 expire:m3 deleted-segment:m1 deleted-segment:m2 ops_repair_--yes_--no-verify fails=intact avoids=stopping",
 	"no voter stops while another has a damaged file": "plain:1 empty-quorum-state:m2 heap up fails=may_not_survive avoids=restart",
 
+	// Damage in ZooKeeper mode. The member on m3 leads.
+	"a deleted segment also blocks another broker":  "zookeeper:1 deleted-segment:m3 ops_roll_--yes_--only=m1 refused=0.log_is_missing" + rebuildGaps + " roll succeeds",
+	"no member restarts while one is damaged":       "zookeeper:1 damage-member:m1 ops_roll_--yes_--zookeeper refused=m1.*checksum ops-repair succeeds ops_roll_--yes_--zookeeper succeeds",
+	"a roll stops when a member is damaged":         "zookeeper:1 restart>damage-member:m3 ops_roll_--yes_--zookeeper fails=m3.*checksum avoids=m[23]:_restart",
+	"no broker restarts while the members differ":   "zookeeper:1 diverge:m1 heap up fails=differs avoids=restart ops-repair up succeeds",
+	"an unfinished update allows a resync":          "zookeeper:1 heap up@4 diverge:m1 ops_repair_--yes fails=only_ZooKeeper makes=m1:_set_ZooKeeper up succeeds",
+	"three damaged members are resynchronized":      "zookeeper:1 damage-member:m1 damage-member:m2 damage-member:m3 ops-repair succeeds makes=m3:_set_ZooKeeper",
+	"a diverged leader is resynchronized":           "zookeeper:1 diverge:m3 ops-repair passes makes=m3:_set_ZooKeeper makes=/controller wait roll succeeds",
+	"a diverged leader outlasts a damaged follower": "zookeeper:1 diverge:m3 damage-member:m1 ops-repair fails=write_a_snapshot avoids=stopping",
+	"no member stops without a majority":            "zookeeper:1 diverge:m1 diverge:m2 ops-repair fails=agrees avoids=stopping",
+	"no member stops while another is unreachable":  "zookeeper:1 power-off:m2 damage-member:m1 ops-repair fails= avoids=stopping",
+	"a member keeps its data if the quorum is lost": "zookeeper:1 damage-member:m1 stopping>power-off:m2 ops-repair fails=keeps_its_data avoids=aside power-on:m2 wait ops-repair passes makes=aside",
+	"no broker restarts without a topic's znode":    "zookeeper:1 delete-znode ops_roll_--yes_--zookeeper refused=orders_is_missing heap up fails=orders_is_missing avoids=restart.*kafka",
+
 	// In-sync replicas that are missing records.
 	"an emptied replica stays in maintenance":         "plain:1 ops_maintenance_enable_m3_--yes expire:m3" + disable + " refused=is_missing_records" + rebuildGaps + disable + " succeeds",
 	"the leader of an emptied replica keeps running":  "plain:1 expire:m3 ops_roll_--yes_--only=m2 fails=is_missing_offsets avoids=restart" + rebuildGaps + " roll succeeds",

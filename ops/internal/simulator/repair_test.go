@@ -2,6 +2,7 @@ package simulator
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -42,6 +43,18 @@ func TestRepair_ResumesAfterEachKill(t *testing.T) {
 			if err := s.checkRepaired(); err != nil || !s.last.succeeded || r.interrupted["m1"]+r.interrupted["m3"] > 0 {
 				t.Fatalf("killed after mutation %d, interrupted %v: %v", n, r.interrupted, failureOf(s, err))
 			}
+		}
+	}
+}
+
+func TestRepair_ResyncResumesAfterEachKill(t *testing.T) {
+	for _, actions := range []string{"zookeeper:1 damage-member:m1 damage-member:m2 damage-member:m3", "zookeeper:1 diverge:m3"} {
+		mutations := runRepair(t, mustPlay(t, actions), interruption{}).last.mutations
+		if mutations == 0 {
+			t.Fatalf("%s: got no change, want a resynchronization", actions)
+		}
+		for n := 1; n <= mutations; n++ {
+			mustPlay(t, fmt.Sprintf("%s ops-repair@%d ops-repair passes wait ops_roll_--yes_--zookeeper succeeds", actions, n))
 		}
 	}
 }

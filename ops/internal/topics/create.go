@@ -20,6 +20,7 @@ import (
 	"weir/provision/kafka/client/appclient"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/data/internaltopic"
+	"weir/provision/kafka/data/orphan"
 	"weir/provision/message/hint"
 	"weir/provision/message/phrase"
 )
@@ -89,6 +90,9 @@ func (a commands) createTopic(ctx context.Context, s *opsconn.Session, k *app.Co
 	if _, err := admin.Describe(ctx, want.Name); err == nil {
 		return topicExists(want.Name)
 	} else if !errors.Is(err, kafka.ErrNoTopic) {
+		return err
+	}
+	if err := orphan.CheckCreate(ctx, admin, want.Name); err != nil {
 		return err
 	}
 	if k.DryRun { // otherwise the creation itself is rejected

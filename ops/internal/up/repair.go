@@ -38,14 +38,15 @@ func (a commands) repairCommand() *cobra.Command {
 		Long: `Return the cluster to the configuration of the last successful update, then verify it. The command
 starts stopped services, restores files, rebuilds empty disks and renews certificates, with the same
 plan, prompt and gates as ops up. You can interrupt it and run it again. It also offers to rebuild
-in-sync replicas that are missing records which their leaders have.
+in-sync replicas that are missing records which their leaders have, and to resynchronize ZooKeeper
+members that are damaged or differ from the majority.
 
 It ignores edits in the checkout, except for the SSH login. It deletes no data, and finalizes nothing.
 Manual changes to topics are listed after the repair, and are reverted only if you confirm that
 separately; --yes keeps them.
 
-It changes nothing if a later update is unfinished, or if a file or secret that the applied
-configuration refers to has changed.
+It changes nothing if a file or secret that the applied configuration refers to has changed. If a
+later update is unfinished, it only resynchronizes ZooKeeper.
 
 For a Cluster resource, it runs your program with the Pulumi CLI, and updates only that cluster.
 
@@ -87,12 +88,12 @@ func (a commands) repair(ctx context.Context, f repairFlags) error {
 	}
 	if f.DryRun {
 		r.stack.ReadOnly, r.stack.Options.Repair.RevertTopics = true, f.revertTopics
-		return runSteps(ctx, r.review, r.refuseUnfinished, r.skipExpiringReverts, r.planRepair, r.refuseEdits, r.showPlan, r.warnOfReverts, r.noteLeftovers, r.rebuildReplicas, r.offerTopicRevert, r.checkRenewed)
+		return runSteps(ctx, r.review, r.resyncBefore, r.refuseUnfinished, r.skipExpiringReverts, r.planRepair, r.refuseEdits, r.showPlan, r.warnOfReverts, r.noteLeftovers, r.rebuildReplicas, r.offerTopicRevert, r.checkRenewed)
 	}
 	r.stack.FollowUp, r.progress.FollowUp = event.ThisUp, event.ThisUp
 	return a.LogEngineRun(ctx, r.stack.Stack, func(logged *drive.Stack) error {
 		r.stack = r.stack.Using(logged)
-		err := runSteps(ctx, r.review, r.refuseUnfinished, r.restore, r.clearLeftovers, r.rebuildReplicas, r.offerTopicRevert, r.warnDeferred, r.checkRenewed, r.checkReverted, r.verify, r.checkComplete, r.checkTopicsCompared)
+		err := runSteps(ctx, r.review, r.resyncBefore, r.refuseUnfinished, r.restore, r.resyncAfter, r.clearLeftovers, r.rebuildReplicas, r.offerTopicRevert, r.warnDeferred, r.checkRenewed, r.checkReverted, r.verify, r.checkComplete, r.checkTopicsCompared)
 		if errors.Is(err, drive.ErrOutdated) {
 			return hint.Wrap(err, "run the command again")
 		}
@@ -143,6 +144,8 @@ func (r *repairRun) refuseUnfinished(ctx context.Context) error {
 		return drive.ErrOutdated
 	case r.LastUnfinished() == "down":
 		return hint.Wrap(errors.New("no changes were made: the removal of the stack is unfinished"), "to restore the cluster, run `ops up`; to continue the removal, run `ops down`")
+	case r.resynced && (partly || r.LastUnfinished() == "up"):
+		return hint.Wrap(errors.New("only ZooKeeper was repaired, because a later update is unfinished"), "finish it with `ops up`")
 	case partly, r.LastUnfinished() == "up":
 		return errUnfinishedUpdate
 	case r.flags.certificates && r.stack.State().Attempt(false) != nil:

@@ -51,6 +51,8 @@ type run struct {
 	clusterErr error
 	// waiting lists the machines whose changes were deferred.
 	waiting []state.Waiting
+	// resynced is true once the data of a ZooKeeper member has been replaced.
+	resynced bool
 }
 
 // up brings the cluster to the state declared in its stack file.
@@ -289,7 +291,11 @@ func (r *run) recordIsStale(ctx context.Context) bool {
 
 // report prints a summary of the changes.
 func (r *run) report(context.Context) error {
-	fmt.Fprintf(r.Console.Out, "stack %s: %s\n", r.stack.Name, ui.Summary(r.changes, r.progress.Elapsed()))
+	summary := ui.Summary(r.changes, r.progress.Elapsed())
+	if r.resynced && !r.changes.Any() {
+		summary = "no other changes"
+	}
+	fmt.Fprintf(r.Console.Out, "stack %s: %s\n", r.stack.Name, summary)
 	if !r.ofProgram() {
 		r.noteEdited(r.stack)
 	}
@@ -344,7 +350,7 @@ func (r *run) verify(ctx context.Context) error {
 	if err := r.KeepClusterID(ctx, r.cluster); err != nil {
 		r.Console.Warn(err.Error())
 	}
-	return r.checkUp(ctx, r.stack, r.cluster, r.verified, (r.changes.Any() || r.planned.Rebalance != nil) && len(r.planned.Away) == 0)
+	return r.checkUp(ctx, r.stack, r.cluster, r.verified, (r.changes.Any() || r.resynced || r.planned.Rebalance != nil) && len(r.planned.Away) == 0)
 }
 
 // checkComplete returns an error if any machine was unreachable or has deferred changes.

@@ -44,6 +44,17 @@ type Machines struct {
 	beforeCreation []leftover.Setting
 	// hasLog is true if a machine had a metadata log at that time.
 	hasLog bool
+
+	listOnce sync.Once
+	// onDisk holds the sorted topics that had directories before the client's first topic creation.
+	onDisk []string
+}
+
+// HadDirectories reports whether a topic is in the result of list, which is called only once for all of a stack's topics.
+func (m *Machines) HadDirectories(topic string, list func() []string) bool {
+	m.listOnce.Do(func() { m.onDisk = slices.Sorted(slices.Values(list())) })
+	_, found := slices.BinarySearch(m.onDisk, topic)
+	return found
 }
 
 // readOnce returns the machines with beforeCreation and hasLog set.

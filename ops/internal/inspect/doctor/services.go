@@ -34,6 +34,8 @@ func (r *Report) Services(found status.Status, changing bool) {
 	case len(stopped) == 0 && len(starting) > 0 && r.blocked == "":
 		fix = strings.Join(status.Status{Machines: starting}.Starting(), ", ") + "; wait for startup to finish, then check again"
 		stopped = starting
+	case len(stopped) == 0 && r.blocked == "" && found.ZooKeeper != nil && len(down) == len(machinesWhere(found, func(m status.Machine) bool { return isUnregistered(found, m) })):
+		return // the brokers check has the fix
 	case len(stopped) == 0:
 		problem, fix = "unavailable although no service is stopped: ", cmp.Or(r.blocked, "look for errors and long pauses with `ops logs`")
 	case changing:
@@ -69,9 +71,13 @@ func hasStoppedService(m status.Machine) bool {
 // isStarting reports whether a recent start explains why something on a machine is down. A broker that responds has
 // finished starting, even if it is not registered.
 func isStarting(found status.Status, m status.Machine, down []string) bool {
-	if found.Kafka != nil && slices.ContainsFunc(found.Kafka.Brokers, func(b status.Broker) bool { return b.Machine == m.Name && b.Answers && !b.Registered }) {
+	if isUnregistered(found, m) {
 		return false
 	}
 	affected := slices.ContainsFunc(down, func(name string) bool { return strings.HasSuffix(name, " on "+m.Name) })
 	return affected && len(status.Status{Machines: []status.Machine{m}}.Starting()) > 0
+}
+
+func isUnregistered(found status.Status, m status.Machine) bool {
+	return found.Kafka != nil && slices.ContainsFunc(found.Kafka.Brokers, func(b status.Broker) bool { return b.Machine == m.Name && b.Answers && !b.Registered })
 }

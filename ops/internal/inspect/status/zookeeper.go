@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"weir/ops/internal/opsconn"
-	"weir/provision/remote"
 	"weir/provision/zookeeper"
 )
 
@@ -42,20 +41,10 @@ func (z ZooKeeper) Responses() []zookeeper.ProbeResult {
 
 // Ensemble queries all declared members concurrently. It returns nil if no ensemble is declared.
 func Ensemble(ctx context.Context, s *opsconn.Session) *ZooKeeper {
-	declared := s.Cluster.ZooKeeper
-	if declared == nil {
+	if s.Cluster.ZooKeeper == nil {
 		return nil
 	}
-	ensemble := zookeeper.Ensemble{
-		ClientPort: declared.ClientPort,
-		Dialer:     func(string) remote.Dialer { return s },
-	}
-	for _, m := range s.Cluster.Machines {
-		if id, ok := declared.Members[m.Name]; ok {
-			ensemble.Members = append(ensemble.Members, zookeeper.Member{Machine: m.Name, ID: id, Address: m.Address})
-		}
-	}
-	z := EnsembleOf(ensemble.ProbeAll(ctx))
+	z := EnsembleOf(s.Ensemble().ProbeAll(ctx))
 	return &z
 }
 

@@ -56,7 +56,7 @@ func (c *checker) requireMetadata(ctx context.Context, from time.Time) (clusterM
 // checkBrokers passes if the registered brokers are exactly the declared ones and each of them responds. All
 // brokers must agree on the cluster ID (also in meta.properties) and the controller, and run the same version,
 // as determined from the jar that the process has open. In KRaft mode, every declared controller must be a
-// voter that has its data and follows the leader, and there must be no other voters. No file that a KRaft node needs for a restart may be
+// voter that has its data and follows the leader, and there must be no other voters. No file that a node needs for a restart may be
 // missing, truncated or owned by another user.
 func checkBrokers(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("waiting for all brokers to respond")
@@ -113,7 +113,11 @@ func evalBrokers(c inventory.Cluster, k status.Kafka, unfinished procedure.Obser
 	var f []report.Finding
 	for _, b := range k.Brokers {
 		if found, expected := evalBroker(c, k, b); found != "" {
-			f = append(f, report.Finding{Machine: b.Machine, Found: found, Expected: expected, Next: kafkaLog(c, b.ID)}.WithCause(b.Err(), report.AllBrokers))
+			one := report.Finding{Machine: b.Machine, Found: found, Expected: expected, Next: kafkaLog(c, b.ID)}
+			if b.Answers && !b.Registered && c.ZooKeeper != nil { // a broker registers only once in each ZooKeeper session
+				one.Next, one.Cause = "unless it has just started, restart it with `ops roll --only "+b.Machine+"`", true
+			}
+			f = append(f, one.WithCause(b.Err(), report.AllBrokers))
 		}
 	}
 	for _, s := range k.Undeclared {

@@ -164,7 +164,7 @@ func TestEval_BlamesCorrectMachine(t *testing.T) {
 			o.kafka.Brokers[2].Answers, o.kafka.Brokers[2].Registered, o.kafka.Brokers[2].Error = false, false, "connection refused"
 		}, "node3", "broker 2 did not respond at 192.168.1.3:9092: connection refused", "journalctl -u weir-kafka.service"},
 		{"unregistered broker", func(o *observed) { o.kafka.Brokers[0].Registered = false },
-			"node1", "broker 0 responds but is not registered", "weir-kafka.service"},
+			"node1", "broker 0 responds but is not registered", "ops roll --only node1"},
 		{"broker from another cluster", func(o *observed) { o.kafka.Brokers[0].ClusterID = "other" },
 			"node1", `broker 0 belongs to cluster "other"`, "weir-kafka.service"},
 		{"broker reports a different controller", func(o *observed) { o.kafka.Brokers[2].Controller = 0 },

@@ -37,6 +37,7 @@ func checkFiles(ctx context.Context, c *checker, r *recorder) {
 		return
 	}
 	repairs := fileRepairs{clusterMetadata: metadata, view: cluster.View{Quorum: metadata.kafka.Quorum().Quorum}}
+	repairs.zooKeeperMode, repairs.manual = c.cluster.ZooKeeper != nil && !c.IsKRaft(), c.Registry() != nil
 	for i, n := range nodes {
 		repairs.nodes = append(repairs.nodes, quorum.Node{ID: n.ID, BadLog: found[i].With(storage.DamagedFile.OfMetadata).String()})
 	}
@@ -46,13 +47,7 @@ func checkFiles(ctx context.Context, c *checker, r *recorder) {
 		} else if errs[i] != nil {
 			r.fail(report.Unchecked(n.Machine, "the node's files", errs[i]))
 		}
-		for _, f := range repairs.findings(n, found[i]) {
-			if c.ExpectsLeader() || metadata.kafka.Unresponsive(n.ID) {
-				r.fail(f)
-			} else { // the rules have been tested only in KRaft mode
-				r.warn(f.Machine + ": " + f.Found + "; " + f.Next)
-			}
-		}
+		r.fail(repairs.findings(n, found[i])...)
 	}
 }
 
@@ -60,8 +55,11 @@ func checkFiles(ctx context.Context, c *checker, r *recorder) {
 type fileRepairs struct {
 	clusterMetadata
 	// view has only the quorum.
-	view  cluster.View
-	nodes []quorum.Node
+	view          cluster.View
+	nodes         []quorum.Node
+	zooKeeperMode bool
+	// manual is true if the brokers lack the requests with which ops repair rebuilds a replica.
+	manual bool
 }
 
 // findings returns one finding for the files that have the same repair.
@@ -80,6 +78,8 @@ func (r fileRepairs) findings(n opsconn.Node, all storage.Damage) (f []report.Fi
 
 func (r fileRepairs) next(n opsconn.Node, d storage.DamagedFile) string {
 	run := func(command string) string { return report.SSHTo(inventory.Machine{Name: n.Machine}, command) }
+	setAside := run(fmt.Sprintf(`systemctl stop %s && mkdir -p %s && if [ -e %s ]; then mv %[3]s "$(mktemp -d -p %[2]s)"; fi`,
+		remote.Quote(n.Disk.Unit), machine.AsideDir, remote.Quote(path.Join(d.Dir, d.Log())))) + ", then run " + report.Repair
 	switch {
 	case d.Kind == storage.BadInstallation:
 		return report.Repair
@@ -91,13 +91,14 @@ func (r fileRepairs) next(n opsconn.Node, d storage.DamagedFile) string {
 		return run("find " + remote.Quote(d.File()) + " -empty -delete")
 	case d.Kind == storage.BadCheckpoint:
 		return run("truncate -s 0 " + remote.Quote(d.File()))
+	case d.NeedsRebuild() && r.replicated(n.ID, d.Log()) && r.manual:
+		return setAside
 	case d.NeedsRebuild() && r.replicated(n.ID, d.Log()):
 		return report.Repair + " before the broker restarts (" + storage.DamageManual + ")"
 	case d.Kind == storage.NoMetadataLog && r.spares(n.ID):
 		return run("systemctl stop "+remote.Quote(n.Disk.Unit)) + ", then run " + report.Repair
 	case d.OfMetadata() && r.spares(n.ID):
-		return run(fmt.Sprintf(`systemctl stop %s && mkdir -p %s && mv %s "$(mktemp -d -p %[2]s)"`, remote.Quote(n.Disk.Unit), machine.AsideDir, remote.Quote(path.Join(d.Dir, d.Log())))) +
-			", then run " + report.Repair
+		return setAside
 	case d.OfMetadata() && r.view.Follows(n.ID):
 		return remedy.For(remedy.KeepController, n.Machine).String()
 	}
@@ -118,9 +119,12 @@ func (r fileRepairs) replicated(id int32, partition string) bool {
 	})
 }
 
-// identity returns the lines of meta.properties for the metadata directory of a node that follows the quorum's leader. Otherwise, it
-// returns nil, because nothing proves whose data the directory has.
+// identity returns the lines of meta.properties for the metadata directory of a node that follows the quorum's leader, or for a
+// broker that is registered in ZooKeeper. Otherwise, it returns nil, because nothing proves whose data the directory has.
 func (r fileRepairs) identity(n opsconn.Node, dir string) []string {
+	if r.zooKeeperMode && r.kafka.ClusterID != "" && registered(*r.kafka, n.ID) {
+		return []string{"version=0", "cluster.id=" + remote.Plain(r.kafka.ClusterID), fmt.Sprint("broker.id=", n.ID)}
+	}
 	if r.view.Quorum == nil || dir != n.Disk.Dir || r.kafka.ClusterID == "" {
 		return nil
 	}

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"weir/jobs/backup/archive"
@@ -16,6 +17,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/data/orphan"
 	"weir/provision/kafka/procedure"
 	"weir/provision/message/phrase"
 )
@@ -30,13 +32,18 @@ const (
 // checkTopics passes if every declared topic has exactly the declared partitions, replication factor and
 // configs. Each partition must be led by its preferred replica, and every broker that holds replicas must lead
 // at least one partition, unless the racks differ in size or the broker is in maintenance. The check also reports settings of deleted topics, unfinished restores, leftover throttles and trial settings, tiered topics without tiered
-// storage and new brokers without replicas, each with the command that fixes it.
+// storage and new brokers without replicas, each with the command that fixes it. ZooKeeper must have every topic that the brokers serve, with the id in
+// its directories.
 func checkTopics(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("waiting for a broker to describe the topics")
 	var topics []status.Topic
 	var s settings
 	var k *status.Kafka
-	r.fail(c.settle(ctx, topicsSettle, func(from time.Time) []report.Finding {
+	var orphans []orphan.Topic
+	var uncompared error
+	var comparison sync.WaitGroup
+	comparison.Go(func() { orphans, uncompared = c.findOrphans(ctx) })
+	findings := c.settle(ctx, topicsSettle, func(from time.Time) []report.Finding {
 		a, err := c.requireMetadata(ctx, from)
 		if err == nil {
 			topics = a.topics
@@ -50,7 +57,12 @@ func checkTopics(ctx context.Context, c *checker, r *recorder) {
 			return []report.Finding{noBroker(c.cluster, err)}
 		}
 		return slices.Concat(evalTopics(c.cluster, topics, s), evalTrials(c.cluster, s), s.unchecked)
-	})...)
+	})
+	comparison.Wait()
+	r.fail(c.reportOrphans(r, orphans, findings)...)
+	if uncompared != nil {
+		r.fail(c.uncheckedCluster("the topics in ZooKeeper", uncompared))
+	}
 	r.addMachines(brokerMachines(c.cluster)...)
 	noteMaintenance(r, k)
 	checkLeftovers(ctx, c, r, k)

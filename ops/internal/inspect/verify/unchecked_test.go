@@ -161,7 +161,7 @@ type countingProbes struct {
 }
 
 func (c countingProbes) Run(ctx context.Context, s remote.Script) (remote.Result, error) {
-	if strings.Contains(s.Text, "ActiveState") || strings.Contains(s.Text, "inspect_mounts") {
+	if strings.Contains(s.Text, "ActiveState") && s.Step != "read ZooKeeper's files" || strings.Contains(s.Text, "inspect_mounts") {
 		c.count.Add(1)
 	}
 	return c.Runner.Run(ctx, s)

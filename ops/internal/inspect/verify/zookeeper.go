@@ -19,35 +19,44 @@ import (
 )
 
 const (
-	// zookeeperLimit allows for two queries to unresponsive members (5 s each).
-	zookeeperLimit = 14 * time.Second
+	// zookeeperLimit allows for two queries to unresponsive members (5 s each), and for reading the others' data.
+	zookeeperLimit = 20 * time.Second
 	// zookeeperSettle is the grace period for a leader election, which takes a second on idle machines.
 	zookeeperSettle = 4 * time.Second
 )
 
 // checkZooKeeper passes if one member is the leader and all others are followers, each member has its own ID
-// both in memory and in its myid file, and each runs with the declared ensemble.
+// both in memory and in its myid file, and each runs with the declared ensemble. All members must serve the same znodes, and each must be
+// able to restore them from its snapshot, transaction logs and epoch files.
 func checkZooKeeper(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("waiting for the ZooKeeper ensemble to respond")
 	var z *status.ZooKeeper
+	var data zookeeper.Inspection
 	var states []status.Machine
 	r.fail(c.settle(ctx, zookeeperSettle, func(from time.Time) []report.Finding {
 		var wg sync.WaitGroup
 		wg.Go(func() { states, _ = c.states(ctx, from) })
 		z = status.Ensemble(ctx, c.Session)
 		f := evalEnsemble(c.cluster, *z)
+		if len(f) == 0 && data == nil {
+			data = c.Ensemble().Inspect(ctx, z.Responses())
+		}
 		wg.Wait()
 		return append(f, evalMyIDs(c.cluster, states)...)
 	})...)
 	r.fail(uncheckedMachines(states, "the myid file", func(machine string) bool { _, member := c.cluster.ZooKeeper.Members[machine]; return member })...)
+	if data == nil || slices.ContainsFunc(data, lostSession) {
+		data = c.Ensemble().Inspect(ctx, z.Responses())
+	}
+	r.fail(evalMemberData(data)...)
 	modes := map[string]int{}
-	for _, m := range z.Members {
+	for i, m := range z.Members {
 		r.addMachines(m.Machine)
 		modes[m.Mode]++
 		if m.Error == "" {
 			c.anyResponded.Store(true)
 			c.responders.machine(m.Machine)
-			r.note("%s: %s, id %d, version %s, %d connections", m.Machine, m.Mode, m.RunningID, m.Version, m.Connections)
+			r.note("%s: %s, id %d, version %s, %d connections, %d znodes compared", m.Machine, m.Mode, m.RunningID, m.Version, m.Connections, data[i].Compared)
 		}
 	}
 	if len(z.Members) == 1 {

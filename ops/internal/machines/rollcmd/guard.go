@@ -137,12 +137,8 @@ func (b *Brokers) checkPreferred(ctx context.Context) error {
 // Members returns the session's ZooKeeper ensemble, which provides its gates. Each member is queried from its
 // own machine.
 func Members(s *opsconn.Session) zookeeper.Ensemble {
-	e := zookeeper.Ensemble{ClientPort: s.Cluster.ZooKeeper.ClientPort, Dialer: func(machine string) remote.Dialer { return s.On(machine) }}
-	for _, m := range s.Cluster.Machines {
-		if id, ok := s.Cluster.ZooKeeper.Members[m.Name]; ok {
-			e.Members = append(e.Members, zookeeper.Member{Machine: m.Name, ID: id, Address: m.Address})
-		}
-	}
+	e := s.Ensemble()
+	e.Dialer = func(machine string) remote.Dialer { return s.On(machine) }
 	return e
 }
 

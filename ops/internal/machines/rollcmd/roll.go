@@ -194,7 +194,7 @@ func Prepare(ctx context.Context, s *opsconn.Session, brokers *Brokers, o Option
 	if err != nil {
 		return Plan{}, Rejected{err}
 	}
-	p := Plan{Cluster: s.Cluster.Name}
+	p := Plan{Cluster: s.Cluster.Name, brokers: brokers}
 	for _, component := range restartOrder() {
 		if len(wanted[component]) == 0 {
 			continue

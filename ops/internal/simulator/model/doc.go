@@ -21,5 +21,6 @@
 //     groups of machines; partitions that outlast the repair.
 //   - Kafka: uncommitted metadata; stale metadata on a broker that is not cut off; log recovery; SASL; certificate expiry; a
 //     new disk in a static quorum; custom listeners; consumer groups; copy bandwidth; moves between log directories.
-//   - ZooKeeper: lagging dual writes; stalled leaders; chroots; TLS; versions before 3.5; growing the ensemble.
+//   - ZooKeeper: lagging dual writes; stalled leaders; chroots; TLS; versions before 3.5; growing the ensemble; transaction
+//     logs; the restoration of a topic's znodes.
 package model

@@ -30,7 +30,8 @@ type machine struct {
 	disks
 	restartRecords
 	// memberEpoch is the currentEpoch of the ZooKeeper member, or 0 if it has no data.
-	memberEpoch int
+	memberEpoch  int
+	memberDamage memberDamage
 	// reboots is part of the boot ID.
 	reboots int
 	defect  Defect
@@ -164,7 +165,9 @@ func (s *state) launch(m *machine, name string) {
 	if home, config, isKafka := strings.Cut(command, kafkaScript); isKafka {
 		u.node = newNode(m, name, u.pid, m.read(home), m.read(config), s.now)
 	} else if _, config, isMember := strings.Cut(command, "/bin/zookeeper-server-start.sh "); isMember {
-		u.member = newMemberConfig(m, m.read(config))
+		if u.member = newMemberConfig(m, m.read(config)); m.memberDamage.unreadable {
+			u.member = nil
+		}
 	}
 }
 

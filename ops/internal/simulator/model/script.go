@@ -13,6 +13,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/machine/journal"
 	"weir/provision/remote"
+	weirzookeeper "weir/provision/zookeeper"
 )
 
 // script is one of weir's scripts on a machine. The model recognizes it by its step, takes the arguments from its
@@ -46,6 +47,8 @@ var (
 		"read the high watermarks":                  script.highWatermarks,
 		"list the partitions on the broker's disks": script.listPartitions,
 		"inspect the ZooKeeper data directory":      script.inspectMember,
+		"read ZooKeeper's files":                    script.readMemberFiles,
+		"list the replica directories":              script.listReplicaDirs,
 		"read the metadata log":                     script.dumpMetadata,
 		"download the metadata":                     script.downloadMetadata,
 		"read the recovery checkpoint":              script.readCheckpoint,
@@ -89,6 +92,9 @@ var (
 		"restart the broker":                                 script.restartBroker,
 		"remove the controller's metadata":                   script.clearController,
 		"remove the broker's copy of the KRaft metadata log": script.forgetMetadata,
+
+		"set ZooKeeper's data aside":     script.setMemberDataAside,
+		"stopping " + weirzookeeper.Unit: script.stopOrKillUnit,
 
 		"reboot":                         script.reboot,
 		"restarting the original server": script.restoreServer,

@@ -13,7 +13,7 @@ import (
 	weirzookeeper "weir/provision/zookeeper"
 )
 
-// This file has the ZooKeeper ensemble. Its members elect a leader, and all followers have the same znodes.
+// This file has the ZooKeeper ensemble. Its members elect a leader, and all followers have the same znodes unless one is damaged.
 
 // memberStartupDelay is the time that a member's JVM takes to start. The others elect a leader sooner.
 const memberStartupDelay = 3 * time.Second / Speedup
@@ -124,6 +124,7 @@ func (s *state) stepEnsemble() []member {
 			serving = s.serving()
 		}
 	}
+	s.checkSynchronization(serving)
 	for _, m := range serving {
 		m.machine.memberEpoch = s.ensemble.epoch
 	}
@@ -171,6 +172,9 @@ func (w *World) serveMember(conn net.Conn, m member) {
 	mode, epoch, znodes := weirzookeeper.Follower, w.ensemble.epoch, w.znodes()
 	if m.pid == w.ensemble.leader {
 		mode = weirzookeeper.Leader
+	}
+	if extra := m.machine.memberDamage.extraZnode; extra != "" {
+		znodes.Put(extra, "")
 	}
 	leave()
 	switch command := string(word[:]); {

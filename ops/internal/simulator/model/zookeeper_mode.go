@@ -35,6 +35,8 @@ type registry struct {
 	// controllerEpoch is /controller_epoch.
 	controllerEpoch int32
 	checkpoint      checkpoint
+	// lostTopic is a topic whose znodes have been deleted.
+	lostTopic string
 }
 
 // brokerSession is a broker's session with ZooKeeper.
@@ -163,7 +165,7 @@ func (s *state) advertised(id int32, at listener) listener {
 // znodes returns the znodes that weir reads.
 func (s *state) znodes() *registrytest.Ensemble {
 	r, all := s.registry, &registrytest.Ensemble{}
-	if r.sessions == nil {
+	if all.Put("/", ""); r.sessions == nil {
 		return all
 	}
 	put := func(path, format string, args ...any) { all.Put(path, fmt.Sprintf(format, args...)) }
@@ -176,7 +178,8 @@ func (s *state) znodes() *registrytest.Ensemble {
 		put("/migration", `{"kraft_metadata_offset":%d}`, map[checkpoint]int64{notCopied: -1, copied: s.cluster.committed}[r.checkpoint])
 	}
 	put("/brokers/ids", "")
-	for id, session := range r.sessions {
+	for _, id := range slices.Sorted(maps.Keys(r.sessions)) { // the order determines the zxids
+		session := r.sessions[id]
 		put(fmt.Sprint("/brokers/ids/", id), `{"host":%q,"port":%d}`, session.at.host, session.at.port)
 	}
 	put("/config/brokers", "")
@@ -188,14 +191,17 @@ func (s *state) znodes() *registrytest.Ensemble {
 	put("/brokers/topics", "")
 	assignments := map[string]map[int32][]int32{}
 	for _, p := range s.cluster.partitions {
+		if p.topic == r.lostTopic {
+			continue
+		}
 		if assignments[p.topic] == nil {
 			assignments[p.topic] = map[int32][]int32{}
 		}
 		assignments[p.topic][p.index] = p.replicas
 		put(fmt.Sprintf("/brokers/topics/%s/partitions/%d/state", p.topic, p.index), `{"leader":%d,"isr":%s}`, p.leader, asJSON(p.isr))
 	}
-	for topic, replicas := range assignments {
-		put("/brokers/topics/"+topic, `{"partitions":%s}`, asJSON(replicas))
+	for _, topic := range slices.Sorted(maps.Keys(assignments)) {
+		put("/brokers/topics/"+topic, `{"partitions":%s}`, asJSON(assignments[topic]))
 	}
 	return all
 }

@@ -4,6 +4,7 @@
 package topics
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,6 +21,7 @@ import (
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/data/expiry"
 	"weir/provision/kafka/data/internaltopic"
+	"weir/provision/kafka/data/orphan"
 	"weir/provision/kafka/procedure/demotion"
 	"weir/provision/machine"
 	"weir/provision/message/phrase"
@@ -82,8 +84,11 @@ func (t Topic) CheckExpiry(ctx context.Context, admin *cluster.Admin, current ka
 	return all, t.ExpireRecords.Check(all)
 }
 
-// CheckCreate returns an error if the topic may only be updated, because a new one would be unfit as an internal topic.
-func (t Topic) CheckCreate() error { return internaltopic.CheckCreate(t.Name, t.Partitions, t.Config) }
+// CheckCreate returns an error if the topic may only be updated, because a new one would be unfit as an internal topic, or would
+// collide with the directories of an earlier one.
+func (t Topic) CheckCreate(ctx context.Context, admin *cluster.Admin) error {
+	return cmp.Or(internaltopic.CheckCreate(t.Name, t.Partitions, t.Config), orphan.CheckCreate(ctx, admin, t.Name))
+}
 
 // CreateStep describes the creation of the topic.
 func (t Topic) CreateStep() machine.Step {
@@ -128,7 +133,7 @@ func (t Topic) Apply(ctx context.Context, admin *cluster.Admin, grows bool) (mod
 }
 
 func (t Topic) createOrUpdate(ctx context.Context, admin *cluster.Admin) (modified bool, err error) {
-	refusal := t.CheckCreate()
+	refusal := t.CheckCreate(ctx, admin)
 	if refusal == nil {
 		err = t.run(func() error { return admin.Create(ctx, t.Topic) }, t.CreateStep())
 		if errors.Is(err, sarama.ErrTopicAuthorizationFailed) { // a client may still be allowed to change the topic

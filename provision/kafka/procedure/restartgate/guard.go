@@ -67,6 +67,9 @@ func (r Roll) CanStop(ctx context.Context, machine string) error {
 	if err := r.checkPeers(ctx, machine); err != nil { // first, because it can take seconds, which would outdate the view
 		return err
 	}
+	if err := r.CheckZooKeeper(ctx, machine); err != nil {
+		return err
+	}
 	v, err := r.Admin.View(ctx)
 	if err != nil {
 		return err

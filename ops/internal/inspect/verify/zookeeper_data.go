@@ -1,0 +1,89 @@
+package verify
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/go-zookeeper/zk"
+
+	"weir/ops/internal/inspect/verify/report"
+	"weir/provision/inventory"
+	"weir/provision/kafka"
+	"weir/provision/kafka/data/orphan"
+	"weir/provision/message/hint"
+	"weir/provision/zookeeper"
+)
+
+// lostSession reports whether the inspection of a member was interrupted, as by an election.
+func lostSession(m zookeeper.Inspected) bool { return errors.Is(m.Unchecked, zk.ErrConnectionClosed) }
+
+// evalMemberData reports the members that have diverged, or would not survive a restart.
+func evalMemberData(all zookeeper.Inspection) (f []report.Finding) {
+	resync := report.Resync + " (" + zookeeper.DamageManual + ")"
+	if _, refusal := all.NextResync(); refusal != nil && !errors.Is(refusal, zookeeper.ErrMemberDown) {
+		cause, hints := hint.Split(hint.Message(refusal))
+		resync = strings.Join(hints, "; ") + "; weir " + cause
+	}
+	const intact = "intact files for the next start of " + zookeeper.Unit
+	for _, m := range all {
+		name := m.Member.Machine
+		add := func(found, expected, next string) {
+			f = append(f, report.Finding{Kind: report.DamagedFile, Machine: name, Found: found, Expected: expected, Next: next, Cause: true, Persistent: true})
+		}
+		if m.Diverged != "" {
+			add("ZooKeeper: "+m.Diverged, "the same znodes on all members", resync)
+		}
+		switch {
+		case m.Damage.Data != "":
+			add(m.Damage.Data, intact, resync)
+		case m.Damage.Installation != "":
+			add(m.Damage.Installation, intact, report.Repair)
+		case m.Damage.Owner != "":
+			add(m.Damage.Owner, intact, report.SSHTo(inventory.Machine{Name: name}, m.OwnerFix()))
+		case m.Unchecked != nil && m.IsServing():
+			f = append(f, report.Unchecked(name, "ZooKeeper's data", m.Unchecked))
+		}
+	}
+	return f
+}
+
+// findOrphans returns the topics that ZooKeeper has lost. It returns none while the members differ, because the result would
+// depend on the member that responds.
+func (c *checker) findOrphans(ctx context.Context) ([]orphan.Topic, error) {
+	if c.cluster.ZooKeeper == nil || c.IsKRaft() {
+		return nil, nil
+	}
+	admin, err := c.KafkaAdmin(kafka.VersionOrDefault(c.cluster.Kafka.Version))
+	if err != nil {
+		return nil, err
+	}
+	defer admin.Close()
+	found, err := orphan.Find(ctx, admin)
+	if len(found.Topics) == 0 {
+		return nil, err
+	}
+	if differ := zookeeper.CheckAgreement(ctx, c.Session, found.Ensemble); differ != nil {
+		cause, _ := hint.Split(differ.Error())
+		return nil, errors.New(cause)
+	}
+	return found.Topics, err
+}
+
+// reportOrphans records the orphaned topics, and returns the other findings of the check without those about the same topics.
+func (c *checker) reportOrphans(r *recorder, orphans []orphan.Topic, others []report.Finding) []report.Finding {
+	for _, t := range orphans {
+		next := strings.Join(t.Fixes(), "; alternatively, ")
+		if !t.Served() && !slices.ContainsFunc(c.cluster.Topics, func(declared inventory.Topic) bool { return declared.Name == t.Name }) {
+			r.warn(t.String() + "; " + next)
+			continue
+		}
+		r.fail(report.Finding{
+			Kind: report.MissingTopic, Topic: t.Name, Machine: strings.Join(t.Machines(), ", "), Found: t.String(),
+			Expected: "the same topics in ZooKeeper and on the brokers", Next: next, Cause: true, Persistent: true,
+		})
+		others = slices.DeleteFunc(others, func(f report.Finding) bool { return f.Topic == t.Name })
+	}
+	return others
+}
