@@ -20,19 +20,19 @@ import (
 )
 
 const (
-	// adviceTimeout bounds following the advice. It allows for the time in which a crashed service has to stay up.
-	adviceTimeout = 4 * time.Minute
-	// maxAdvice is the number of commands that may be needed for one case.
-	maxAdvice = 4
+	segmentedTopic = "{name: ledger, partitions: 3, config: {segment.bytes: 1048576}}"
+	// calculatorNode is the machine of the default stack's calculator.
+	calculatorNode = 2
 	// savedFiles is an archive of a node's installed files.
 	savedFiles = "/root/installed.tar"
 	kafkaData  = "/var/lib/weir/kafka"
 )
 
-// filesCluster is a secured cluster of three combined nodes. Each replica of its topic ledger has several segments.
+// filesCluster is a secured cluster of three combined nodes, or the default stack if article is true. Each replica of its topic ledger has several segments.
 type filesCluster struct {
 	procedureCluster
-	seed uint64
+	article bool
+	seed    uint64
 	// acked is the number of acknowledged records.
 	acked int
 	// verdict is the output of the last ops verify that passed.
@@ -42,19 +42,37 @@ type filesCluster struct {
 // TestDamage_Files_Soak damages one kind of a running node's files at a time. Either ops verify fails and the printed advice restores
 // the cluster's health, or it passes and a rolling restart succeeds. Every replica must then have every acknowledged record.
 //
-// WEIR_SOAK_ROUNDS limits the number of cases, and -run selects them. With WEIR_SOAK_BATCH=1, the cases that ops verify accepts are
-// repeated together at the end, with one rolling restart for each action.
+// WEIR_SOAK_ROUNDS limits the number of cases, and -run selects them. With WEIR_SOAK_BATCH=1, the cases for Kafka that ops verify accepts are
+// repeated together at the end, with one rolling restart for each action. WEIR_SOAK_COMMIT tests the programs of another commit.
 func TestDamage_Files_Soak(t *testing.T) {
-	c := &filesCluster{procedureCluster: newProcedureCluster(t), seed: uint64(envInt(t, "WEIR_SOAK_SEED", int(time.Now().Unix())))}
-	t.Logf("WEIR_SOAK_SEED=%d", c.seed)
+	c := newFilesCluster(t)
 	c.create(t)
 	c.runCases(t)
 	c.run(t, "repair", "--yes")
 }
 
+func newFilesCluster(t *testing.T) *filesCluster {
+	c := &filesCluster{procedureCluster: newProcedureCluster(t), seed: uint64(envInt(t, "WEIR_SOAK_SEED", int(time.Now().Unix())))}
+	t.Logf("WEIR_SOAK_SEED=%d", c.seed)
+	if commit := os.Getenv("WEIR_SOAK_COMMIT"); commit != "" {
+		c.usePrograms(t, programsAt(t, commit))
+	}
+	return c
+}
+
+// components returns the components whose files are damaged on a node.
+func (c *filesCluster) components(node int) []string {
+	if !c.article {
+		return []string{"kafka"}
+	} else if node != calculatorNode {
+		return []string{"kafka", "zookeeper"}
+	}
+	return []string{"kafka", "zookeeper", "job-popularity"}
+}
+
 func (c *filesCluster) runCases(t *testing.T) {
 	rounds, ran, reported, batches := envInt(t, "WEIR_SOAK_ROUNDS", 20), 0, 0, map[string][]damageCase{}
-	for _, d := range damageCases(t, c.machine(1), c.seed) {
+	for _, d := range damageCases(t, c.machine(calculatorNode), c.components(calculatorNode), c.seed) {
 		if ran == rounds {
 			break
 		}
@@ -62,6 +80,8 @@ func (c *filesCluster) runCases(t *testing.T) {
 			ran++
 			if c.damage(t, node, d); c.followAdvice(t) {
 				reported++
+			} else if d.unit() != "weir-kafka" {
+				c.restart(t, node, d.unit())
 			} else if os.Getenv("WEIR_SOAK_BATCH") != "" {
 				batches[d.action] = append(batches[d.action], d)
 			} else {
@@ -79,14 +99,18 @@ func (c *filesCluster) runCases(t *testing.T) {
 }
 
 func (c *filesCluster) create(t *testing.T) {
-	file := procedureStackFile(3, securedLayout.keys, securedLayout.users, "topics: [{name: ledger, partitions: 3, config: {segment.bytes: 1048576}}]")
+	file := procedureStackFile(3, securedLayout.keys, securedLayout.users, "topics: ["+segmentedTopic+"]")
 	if c.seed%2 == 1 { // frequent snapshots add kinds of files, but can hide the deletion of the metadata log
 		file = strings.Replace(file, "config: {", "config: {metadata.log.max.record.bytes.between.snapshots: 4096, ", 1)
 	}
+	c.install(t, file)
+}
+
+func (c *filesCluster) install(t *testing.T, file string) {
 	if err := c.write(procedureStack, file); err != nil {
 		t.Fatal(err)
 	}
-	c.run(t, "up", "--yes", "--no-verify")
+	c.must(t, 0, "up --yes --no-verify")
 	c.produce(t, 1000)
 	c.followAdvice(t)
 }
@@ -97,8 +121,16 @@ func (c *filesCluster) try(t *testing.T, name string, d damageCase, run func(t *
 	passed := t.Run(name, func(t *testing.T) {
 		distance := d.random(c.seed + 1).IntN(3)
 		node = (c.activeController(t)-1+distance)%3 + 1
-		t.Logf("node-%d, active controller: %t", node, distance == 0)
-		on(t, c.machine(node), "tar -cPf "+savedFiles+" --format=posix /etc/weir /var/lib/weir/manifest /opt/weir/kafka /etc/systemd/system/weir-* /etc/systemd/system/*.wants/weir-*")
+		if d.unit() == "weir-job-popularity" {
+			if node = calculatorNode; !strings.Contains(on(t, c.machine(node), "ls /var/lib/weir/jobs/popularity/state/db"), ".sst") && regexp.MustCompile(`OLDER|sst$`).MatchString(d.kind) {
+				c.must(t, 0, "verify --only jobs --exit-when-healthy")
+				c.restart(t, node, d.unit())
+			}
+		} else if strings.HasPrefix(d.kind, memberData) && strings.Contains(d.kind, "OLDER") {
+			c.addMemberFiles(t, node)
+		}
+		t.Logf("node-%d, active controller: node-%d", node, c.activeController(t))
+		on(t, c.machine(node), "tar -cPf "+savedFiles+" --format=posix /etc/weir /var/lib/weir/manifest --exclude=/opt/weir/releases /opt/weir /etc/systemd/system/weir-* /etc/systemd/system/*.wants/weir-*")
 		run(t, node)
 		c.wantAllRecords(t)
 	})
@@ -107,8 +139,12 @@ func (c *filesCluster) try(t *testing.T, name string, d damageCase, run func(t *
 	}
 	on(t, c.machine(node), "tar -dPf "+savedFiles+" || { tar -xPf "+savedFiles+" && systemctl daemon-reload; }")
 	if !passed {
-		t.Log(on(t, c.machine(node), "journalctl -u weir-kafka -o cat --since=-3min | grep -E 'ERROR|Exception' | tail -n 15 | cut -c 1-300"))
-		on(t, c.machine(node), "systemctl stop weir-kafka; rm -rf "+kafkaData)
+		t.Log(on(t, c.machine(node), "journalctl -u "+d.unit()+" -o cat --since=-3min | grep -E 'ERROR|Exception' | tail -n 15 | cut -c 1-300"))
+		if data := map[string]string{"weir-kafka": kafkaData, "weir-zookeeper": memberData}[d.unit()]; data != "" {
+			on(t, c.machine(node), "systemctl stop "+d.unit()+"; rm -rf "+data)
+		} else {
+			c.attempt(t, "job", "rebuild", "popularity", "--yes")
+		}
 		c.run(t, "repair", "--yes", "--no-verify")
 		c.followAdvice(t)
 	}
@@ -126,69 +162,17 @@ func (c *filesCluster) activeController(t *testing.T) int {
 
 // damage applies each case to one file of its kind.
 func (c *filesCluster) damage(t *testing.T, node int, cases ...damageCase) {
-	kinds, _ := nodeFiles(t, c.machine(node))
+	kinds, _ := nodeFiles(t, c.machine(node), c.components(node))
 	for _, d := range cases {
 		files := kinds[d.kind]
 		if len(files) == 0 {
-			t.Logf("not applicable: Kafka has not written %s again since an earlier case", d.kind)
+			t.Logf("not applicable: the service has not written %s again since an earlier case", d.kind)
 			continue
 		}
 		command := damageCommands[d.action] + " " + files[d.random(c.seed+2).IntN(len(files))]
 		t.Log(command)
 		on(t, c.machine(node), command)
 	}
-}
-
-// printedFix matches a printed command that changes something.
-var printedFix = regexp.MustCompile("ops (repair|topic elect[^`;,\n]*|exec [^`\n]*?--root[^`\n]*? -- (?:'([^'\n]*)'|([^`\n]*)))")
-
-// followAdvice runs the first fix that ops verify prints, or otherwise ops doctor, until the cluster is healthy. It reports whether
-// ops verify failed. It omits most of the slow checks, which can only make it miss more damage.
-func (c *filesCluster) followAdvice(t *testing.T) (failed bool) {
-	checks := "machines,brokers,partitions,disk"
-	if strings.HasSuffix(t.Name(), ".pem") {
-		checks += ",keystores"
-	}
-	for commands, deadline := 0, time.Now().Add(adviceTimeout); ; {
-		verdict := c.attempt(t, "verify", "--only="+checks)
-		if verdict.code == 0 {
-			c.verdict = verdict.all()
-			return failed
-		} else if commands >= maxAdvice || time.Now().After(deadline) {
-			t.Fatalf("the cluster is not healthy after %d suggested commands", commands)
-		}
-		failed = failed || verdict.code == 10
-		fix := firstFix(verdict.all())
-		if fix == nil {
-			fix = firstFix(c.attempt(t, "doctor").all())
-		}
-		for _, args := range fix {
-			if r := c.attempt(t, args...); !strings.Contains(r.all(), "no changes, checked in") {
-				commands++
-			}
-		}
-	}
-}
-
-// firstFix returns the arguments of the commands in the first line that has a fix.
-func firstFix(output string) (commands [][]string) {
-	for line := range strings.Lines(output) {
-		for _, m := range printedFix.FindAllStringSubmatch(line, -1) {
-			words, _, isExec := strings.Cut(m[1], " -- ")
-			switch script := m[2] + m[3]; {
-			case words == "repair":
-				commands = append(commands, []string{"repair", "--yes", "--no-verify"})
-			case !isExec:
-				commands = append(commands, append(strings.Fields(words), "--yes"))
-			case !regexp.MustCompile(`^(journalctl|df|ls) |--describe`).MatchString(script):
-				commands = append(commands, append(strings.Fields(words), "--", script))
-			}
-		}
-		if commands != nil {
-			break
-		}
-	}
-	return commands
 }
 
 // attempt runs an ops command that may fail.
@@ -220,11 +204,20 @@ func (c *filesCluster) roll(t *testing.T, node int) {
 }
 
 func (c *filesCluster) produce(t *testing.T, records int) {
-	config := c.clientConfig(t, procedureUser)
-	config.Producer.Idempotent, config.Producer.Flush.MaxMessages = false, 30
-	producer, err := sarama.NewSyncProducer(c.addresses(3, kafka.DefaultTLSPort), config)
-	if err != nil {
+	config, port := loadConfig(), 9092
+	if !c.article {
+		config, port = c.clientConfig(t, procedureUser), kafka.DefaultTLSPort
+	}
+	if err := c.send(config, port, records); err != nil {
 		t.Fatal(err)
+	}
+}
+
+func (c *filesCluster) send(config *sarama.Config, port, records int) error {
+	config.Producer.Idempotent, config.Producer.Flush.MaxMessages = false, 30
+	producer, err := sarama.NewSyncProducer(c.addresses(3, port), config)
+	if err != nil {
+		return err
 	}
 	defer producer.Close()
 	var batch []*sarama.ProducerMessage
@@ -232,9 +225,10 @@ func (c *filesCluster) produce(t *testing.T, records int) {
 		batch = append(batch, &sarama.ProducerMessage{Topic: "ledger", Value: sarama.StringEncoder(fmt.Sprintf("record-%-10000d", c.acked+i))})
 	}
 	if err := producer.SendMessages(batch); err != nil {
-		t.Fatal(err)
+		return err
 	}
 	c.acked += records
+	return nil
 }
 
 // wantAllRecords reads the segments on the disks, because a broker also serves files that have been deleted.
