@@ -35,7 +35,7 @@ type comparison struct {
 	countsDiffer bool
 }
 
-// compare reads the members' trees. Clients may write meanwhile.
+// compare reads the members' trees. Clients may write concurrently.
 func compare(ctx context.Context, servers []server) (c comparison, err error) {
 	if c.members, err = readMemories(ctx, servers, nil); err != nil {
 		return c, err
@@ -105,7 +105,7 @@ func (c comparison) difference(i, j int) (text string) {
 	if at := slices.IndexFunc(c.paths, func(p string) bool { return own.tree[p].revision != other.tree[p].revision }); at >= 0 {
 		switch p := c.paths[at]; (revision{}) {
 		case own.tree[p].revision:
-			text = "it lacks " + remote.Plain(p)
+			text = "it is missing " + remote.Plain(p)
 		case other.tree[p].revision:
 			text = "it has the extra znode " + remote.Plain(p)
 		default:
@@ -130,7 +130,7 @@ func (c comparison) outliers(names []string, size int) []string {
 			if text := c.difference(i, j); text == "" {
 				agreeing++
 			} else if all[i] == "" {
-				all[i] = "its data differs from that of " + names[j] + ": " + text
+				all[i] = "it differs from the member on " + names[j] + ": " + text
 			}
 		}
 		if agreeing >= quorum(size) {

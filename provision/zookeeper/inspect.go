@@ -50,7 +50,7 @@ func (m Inspected) OwnerFix() string {
 	return fmt.Sprintf("chown -R %s: %s && chmod -R u+rwX %[2]s", remote.Quote(m.files.user), dirs)
 }
 
-// dirs returns the directory of the logs, and then that of the snapshots if it differs.
+// dirs returns the log directory, and then the snapshot directory if it differs.
 func (m Inspected) dirs() []string {
 	return slices.Compact([]string{m.files.logDir, m.files.snapshotDir})
 }

@@ -67,12 +67,12 @@ func TestComparison_KeepsOnlyLastingDifferences(t *testing.T) {
 		"unequal zxids":    {read(5, 8, 87), read(5, 8, 87), ""},
 		"old topic id":     {read(4, 8, 88), read(4, 9, 88), "it has another version of /t"},
 		"only the count":   {read(5, 9, 81), read(5, 9, 81), "it has 81 znodes instead of 88"},
-		"missing znode":    {read(0, 9, 87), read(0, 9, 87), "it has 87 znodes instead of 88, and it lacks /t"},
+		"missing znode":    {read(0, 9, 87), read(0, 9, 87), "it has 87 znodes instead of 88, and it is missing /t"},
 	} {
 		found := comparison{c.first, differingPaths(c.first), countsDiffer(c.first)}
 		found.confirm(c.again)
 		got := found.outliers([]string{"a", "b", "c"}, 3)
-		if strings.TrimPrefix(got[0], "its data differs from that of b: ") != c.want || got[1]+got[2] != "" {
+		if strings.TrimPrefix(got[0], "it differs from the member on b: ") != c.want || got[1]+got[2] != "" {
 			t.Errorf("%s: got %q, want %q for only the first member", name, got, c.want)
 		}
 	}

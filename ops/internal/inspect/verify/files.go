@@ -58,7 +58,7 @@ type fileRepairs struct {
 	view          cluster.View
 	nodes         []quorum.Node
 	zooKeeperMode bool
-	// manual is true if the brokers lack the requests with which ops repair rebuilds a replica.
+	// manual is true if the brokers do not support the requests with which ops repair rebuilds a replica.
 	manual bool
 }
 

@@ -72,7 +72,7 @@ type Result struct {
 // error. It finds none once a KRaft controller is active, which updates ZooKeeper only asynchronously.
 //
 // Kafka creates a topic's znode before its directories, and renames them before it deletes the znode. A directory that is listed both
-// before and after ZooKeeper lacks its topic therefore belongs to no creation or deletion in progress.
+// before and after its znode is found missing therefore belongs to no creation or deletion in progress.
 func Find(ctx context.Context, admin *cluster.Admin) (Result, error) {
 	first := list(ctx, admin)
 	r := Result{Ensemble: first.ensemble.ZooKeeper}
