@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"weir/provision/machine/properties"
+	"weir/provision/machine/unit"
 	"weir/provision/remote"
 	"weir/provision/remote/reply"
 )
@@ -123,7 +124,8 @@ func observeServices(b *strings.Builder, s State) {
 		return
 	}
 	units := s.observedUnits()
-	fmt.Fprintf(b, "echo @services\nshown=$(systemctl show --property=%s -- %s 2>/dev/null)\nprintf '%%s\\n' \"$shown\"\n", serviceProperties, remote.QuoteAll(units...))
+	b.WriteString(unit.RecheckEnabled)
+	fmt.Fprintf(b, "echo @services\nshown=$(systemctl show --property=%s -- %s 2>/dev/null)\nprintf '%%s\\n' \"$shown\" | recheck_enabled\n", serviceProperties, remote.QuoteAll(units...))
 	observeProcesses(b, s)
 	b.WriteString("echo @pending\n")
 	for _, u := range units {

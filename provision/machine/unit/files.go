@@ -6,3 +6,8 @@ import _ "embed"
 //
 //go:embed files.sh
 var FilesScript string
+
+// RecheckEnabled defines the shell function recheck_enabled, a filter for the output of systemctl show.
+//
+//go:embed enabled.sh
+var RecheckEnabled string

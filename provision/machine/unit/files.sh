@@ -28,14 +28,14 @@ needs() {
 
 # installation DIRECTORY... checks the unit and the paths that it and $config name, except for these directories.
 installation() {
-  if [ -z "$(property FragmentPath)" ]; then return; fi
+  if [ -z "$(property FragmentPath)" ]; then return 0; fi
   needs -e "$(property FragmentPath)" text
   for program in $(property ExecStart | sed -n 's|^{ path=\(/[^ ]*\) ;.*|\1|p'); do needs -x "$program"; done
   for dir in $(property ReadWritePaths); do
     case " $* " in *" $dir "*) continue ;; esac
     case $dir in /*) needs -w "$dir" ;; esac
   done
-  if [ -z "$config" ]; then return; fi
+  if [ -z "$config" ]; then return 0; fi
   needs -r "$config" text
   { sed '/^#/d' -- "$config" | grep -o "[=:]${config%/*}/[[:alnum:]._/-]*" | sort -u; } 2>/dev/null | while read -r file; do needs -r "${file#?}"; done
 }

@@ -13,6 +13,7 @@ import (
 	"weir/jobs/popularity/request"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/inventory"
+	"weir/provision/machine/unit"
 	"weir/provision/remote"
 	"weir/provision/remote/timeout"
 )
@@ -51,8 +52,8 @@ func Run(ctx context.Context, on remote.Runner, job inventory.Job, crashed bool)
 	if job.Page != nil && job.Page.Access == "token" {
 		token = request.TokenFile
 	}
-	variables := fmt.Sprintf("unit=%s crashed=%t token=%s min_token=%d\n", remote.Quote(job.Unit), crashed, remote.Quote(token), request.MinTokenLength)
-	out, err := on.Run(ctx, remote.Script{Step: "inspect job " + job.Name, Text: variables + script, Root: true, Limit: maxOutputBytes})
+	variables := fmt.Sprintf("config= unit=%s crashed=%t token=%s min_token=%d\n", remote.Quote(job.Unit), crashed, remote.Quote(token), request.MinTokenLength)
+	out, err := on.Run(ctx, remote.Script{Step: "inspect job " + job.Name, Text: variables + unit.FilesScript + script, Root: true, Limit: maxOutputBytes})
 	if err != nil {
 		return Problem{}, err
 	}
@@ -64,6 +65,9 @@ func evaluate(job inventory.Job, output string) (Problem, error) {
 	facts := map[string]string{}
 	var journal []string
 	for line := range strings.Lines(output) {
+		if f := strings.Split(strings.TrimSpace(line), "\t"); f[0] == "installation" && len(f) == 4 {
+			return Problem{remote.Plain(f[1] + "/" + f[2] + " " + f[3]), report.Repair}, nil
+		}
 		if key, value, _ := strings.Cut(strings.TrimSpace(line), " "); key == "log" {
 			journal = append(journal, value)
 		} else if facts[key] == "" {

@@ -1,10 +1,10 @@
 # Prints the user and the working directory of $unit, the files that would prevent its next start and, if $crashed is true, the
-# lines of its journal that mark starts and exits.
-export LC_ALL=C
+# lines of its journal that mark starts and exits. It needs the functions of the unit's files.sh.
 set -eu
 user=$(systemctl show --property=User --value -- "${unit:?}")
 dir=$(systemctl show --property=WorkingDirectory --value -- "$unit")
 printf 'user %s\ndir %s\n' "$user" "$dir"
+installation "$dir"
 
 # inaccessible PATH [OPTION...] tolerates files that the store removes during the search.
 inaccessible() {

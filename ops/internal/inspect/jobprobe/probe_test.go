@@ -12,8 +12,8 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-const fixture = `mkdir -p job/state/db; touch job/state/db/LOCK; echo 12345678901234567890 >job/http-token; owner=$(id -u)
-systemctl() { case $2 in *User) echo "$owner" ;; *) echo "$PWD/job" ;; esac; }
+const fixture = `mkdir -p job/state/db; touch job/state/db/LOCK; echo 12345678901234567890 >job/http-token; owner=$(id -u); echo x >unit
+systemctl() { case $2 in *User) echo "$owner" ;; *FragmentPath*) printf 'User=%s\nFragmentPath=%s/unit\n' "$(id -u)" "$PWD" ;; *) echo "$PWD/job" ;; esac; }
 journalctl() { printf '%s' "$JOURNAL"; }
 `
 
@@ -39,6 +39,7 @@ func TestRun(t *testing.T) {
 		{"intact", "", start + loaded, "", ""},
 		{"unrelated file", "touch job/notes; chmod 0 job/notes", "", "", ""},
 		{"missing directory", "rm -r job", "", "job is missing", "`ops repair`"},
+		{"empty unit", ": >unit", "", "unit is empty", "`ops repair`"},
 		{"wrong owner", "owner=54321", start + refusal, "job has the wrong owner", "chown -hR 54321:"},
 		{"wrong mode", "chmod 400 job/state/db/LOCK", "", "db/LOCK has the wrong", "chmod -R u+rwX"},
 		{"empty token", ": >job/http-token", "", "too short", "creates a new token"},

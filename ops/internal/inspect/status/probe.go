@@ -12,6 +12,7 @@ import (
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/machine/mount"
+	"weir/provision/machine/unit"
 	"weir/provision/remote"
 	"weir/provision/remote/reply"
 	"weir/provision/remote/timeout"
@@ -143,12 +144,12 @@ func (q probe) script() string {
 	var b strings.Builder
 	b.WriteString(prelude)
 	if len(q.services) > 0 {
-		b.WriteString("units=$(systemctl show --no-pager -p Id,LoadState,ActiveState,SubState,Result,FreezerState,UnitFileState,MainPID,NRestarts,ActiveEnterTimestampMonotonic --")
+		b.WriteString(unit.RecheckEnabled + "units=$(systemctl show --no-pager -p Id,LoadState,ActiveState,SubState,Result,FreezerState,UnitFileState,MainPID,NRestarts,ActiveEnterTimestampMonotonic --")
 		for _, u := range q.services {
 			b.WriteString(" " + remote.Quote(u.Unit))
 		}
 		b.WriteString(`)
-printf '%s\n\n' "$units" | sed 's/^/unit\t/'
+printf '%s\n\n' "$units" | recheck_enabled | sed 's/^/unit\t/'
 set -- $(printf '%s\n' "$units" | sed -n 's/^MainPID=//p')
 for pid; do if [ "$pid" -gt 0 ]; then process "$pid"; fi; done 2>/dev/null
 `)
