@@ -61,6 +61,11 @@ programs:
 	$(BUILD) -o bin/ ./ops
 	@ln -sf ops bin/pulumi-resource-weir
 
+# infra/run.sh builds the Pulumi program before each run. The suites build it first, so that none replaces it while another runs it.
+.PHONY: bin/infra
+bin/infra:
+	@$(BUILD) -o $@ ./infra
+
 build: programs jobs ## build ops and the jobs into bin/
 
 jobs:
@@ -99,10 +104,13 @@ up: PREFETCH = $(if $(filter local,$(STACK)),prefetch) # other stacks may use ot
 up: setup prepare $(if $(filter spark,$(STACK)),spark) ## deploy and verify the stack (STACK=local)
 	@bin/ops up --stack $(STACK) --yes
 
-# Only the variables go to standard output. Pulumi's own installation includes a language host for Go, but a CLI that is built here does not.
+# Tests use only package registries, so they build a missing Pulumi CLI. WEIR_PULUMI_DOWNLOAD=on overrides that.
+test unit e2e fixtures soak samples stress bench: export WEIR_PULUMI_DOWNLOAD ?= off
+
+# Only the variables go to standard output.
 env: ## prepare the stack for the Pulumi CLI, and print its variables; use it as eval "$(make env)"
 	@$(MAKE) setup prepare SETUP=--pulumi ARCHS="$(USED_ARCHS)" >&2
-	@[ ! -e bin/pulumi ] || $(BUILD) -o bin/pulumi-language-go ./testenv/languagehost
+	@testenv/languagehost/install.sh $(BUILD)
 	@[ $(STACK) != local ] || grep -qs weir:cluster Pulumi.local.yaml || bin/ops init local --containers 3 >/dev/null
 	@variables=$$(bin/ops stack env --stack $(STACK)) && eval "$$variables" && pulumi stack select --create $(STACK) >&2 && echo "$$variables"
 
@@ -240,6 +248,8 @@ suite-%: bin/e2e.test
 	@$(start) WEIR_E2E_STACK=$(E2E_STACK) WEIR_E2E_BARE=e2e-$*-bare $(GOTEST) --format testname --raw-command -- \
 	  go -C testenv/e2e run cmd/test2json -t -p e2e ../../bin/e2e.test -test.v=test2json -test.timeout 60m -test.run '(?i)^Test$*$$/(${subst /,)/(,${SCENARIO}})'
 
+suite-smoke suite-cluster: bin/infra
+
 # These suites consist of other packages' tests, which need containers, the Pulumi CLI, Chromium, a JVM or root.
 suite-testenv: TESTS = -run '$(SCENARIO)' $(shell go list ./testenv/... | grep -v '^weir/testenv/e2e')
 suite-pulumi: TESTS = -run '($(SCENARIO)).*_WithPulumi$$' $(call packages,^func Test.*_WithPulumi)
@@ -305,7 +315,7 @@ bin/openjdk21:
 	$(CONDA) create --quiet --yes --prefix "$(CURDIR)/$@" --override-channels --channel conda-forge openjdk=21
 
 clean: ## remove build output, but keep stacks and their state
-	rm -rf bin/ops bin/pulumi-resource-weir bin/pulumi-language-go bin/jobs bin/bench bin/days bin/imports bin/apidiff bin/prefetch bin/sdkgen bin/e2e.test bin/times coverage.out
+	rm -rf bin/ops bin/pulumi-resource-weir bin/infra bin/jobs bin/bench bin/days bin/imports bin/apidiff bin/prefetch bin/sdkgen bin/e2e.test bin/times coverage.out
 
 .PHONY: setup
 setup:

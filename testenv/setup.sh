@@ -26,7 +26,7 @@ set -eu
 go_needed=26 # Go 1.26, as in go.mod
 root=$(cd "$(dirname "$0")/.." && pwd)
 log=$root/.weir/setup.log
-pulumi_module=$root/.ci/tools/pulumi
+pulumi_installer=ops/internal/drive/cli/installer
 axe_module=$root/.ci/tools/axe
 confluent_kafka=2.16.2
 shellcheck=0.9.0 # as in Debian 12 and Ubuntu 24.04, which the workflows use
@@ -101,7 +101,7 @@ registry_answers() {
         { [ -z "${HTTPS_PROXY-}${https_proxy-}" ] && timeout 10 docker manifest inspect debian:bookworm-slim >/dev/null 2>&1; }
 }
 
-pulumi_version() { sed -n 's|^.*github.com/pulumi/pulumi/pkg/v3 \(v[0-9.]*\).*$|\1|p' "$pulumi_module/go.mod"; }
+pulumi_version() { sed -n 's|^.*github.com/pulumi/pulumi/pkg/v3 \(v[0-9.]*\).*$|\1|p' "$root/$pulumi_installer/pulumi.mod"; }
 
 axe_version() { sed -n 's|.*"axe-core": "\([0-9.]*\)".*|\1|p' "$axe_module/package.json"; }
 
@@ -154,7 +154,7 @@ survey() {
     [ -z "$vm" ] || survey_vm
     if [ -n "$pulumi" ] && ! has pulumi && [ "$(cat "$root/bin/pulumi.version" 2>/dev/null)" != "$(pulumi_version)" ]; then
         pulumi_missing=yes
-        add "bin/pulumi: the Pulumi CLI $(pulumi_version), built from its Go module (about 3 minutes)"
+        add "bin/pulumi: the Pulumi CLI $(pulumi_version), downloaded if possible, and otherwise built from source (about 5 minutes)"
     fi
 }
 
@@ -304,17 +304,9 @@ engine_failed() {
 $($as_root $show 2>&1 | sed 's/^/  /')" "fix that error and try again; \`make unit\` runs the tests that need no containers"
 }
 
-# install_pulumi runs concurrently with the package installation, so its caller selects a separate log.
 install_pulumi() {
-    version=$(pulumi_version)
-    echo "building the Pulumi CLI $version"
-    # Set the version at link time; otherwise the binary cannot report it. The tag omits 135 packages that only
-    # Google Cloud Storage's gRPC API needs, which Pulumi does not use.
-    (cd "$pulumi_module" && GOWORK=off logged go build -tags disable_grpc_modules -o "$root/bin/pulumi.new" \
-        -ldflags "-s -w -X github.com/pulumi/pulumi/sdk/v3/go/common/version.Version=$version" \
-        github.com/pulumi/pulumi/pkg/v3/cmd/pulumi)
-    mv "$root/bin/pulumi.new" "$root/bin/pulumi"
-    echo "$version" >"$root/bin/pulumi.version"
+    (cd "$root" && go run "./$pulumi_installer/install-pulumi" </dev/null)
+    pulumi_version >"$root/bin/pulumi.version"
 }
 
 # begin_compiling compiles the first part of weir in the background, because compiling is CPU-bound and installing

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -141,9 +140,6 @@ type shell struct {
 
 func newShell(t *testing.T, p project, stack string) shell {
 	t.Helper()
-	if err := p.addSource(); err != nil {
-		t.Fatal(err)
-	}
 	dir, err := languageHost()
 	if err != nil {
 		t.Fatal(err)
@@ -185,22 +181,6 @@ func (s shell) must(t *testing.T, code int, line string) result {
 		t.Fatalf("%s: exit code %d, want %d\n%s", line, r.code, code, r.all())
 	}
 	return r
-}
-
-// addSource links weir's Go module into the project so that Pulumi can build the program, as it would in a
-// checkout.
-func (p project) addSource() error {
-	repo, err := repository()
-	if err != nil {
-		return err
-	}
-	for _, name := range []string{"go.mod", "go.sum", "infra", "provision", "testenv"} {
-		err := os.Symlink(filepath.Join(repo, name), filepath.Join(p.dir, name))
-		if err != nil && !errors.Is(err, fs.ErrExist) {
-			return err
-		}
-	}
-	return nil
 }
 
 // languageHost builds a substitute for pulumi-language-go and returns its directory, or "" if the real one is

@@ -3,7 +3,7 @@
 //
 // A full Pulumi installation includes pulumi-language-go, which should be preferred. However, it is not
 // published as a Go module, so a CLI built from its module lacks it. The end-to-end tests build this program
-// under that name only if pulumi-language-go is not on PATH, and log that they did. `make env` puts it next to such a CLI.
+// under that name only if pulumi-language-go is not on PATH, and log that they did. install.sh does the same for `make env`.
 //
 // Like the official host, it builds the directory named by `main:` or runs the runtime's `binary` option, sets
 // the environment that the SDK's pulumi.Run reads, and interprets the program's exit status. Unlike the

@@ -2,6 +2,8 @@ module pulumi-cli
 
 go 1.26.0
 
+tool github.com/pulumi/pulumi/pkg/v3/cmd/pulumi
+
 require github.com/pulumi/pulumi/pkg/v3 v3.256.0
 
 require (
