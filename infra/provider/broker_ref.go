@@ -1,6 +1,9 @@
 package provider
 
 import (
+	"context"
+	"slices"
+
 	"weir/infra/provider/internal/lifecycle"
 	"weir/infra/provider/internal/recorder"
 	"weir/provision/kafka/client/adminpool"
@@ -33,5 +36,15 @@ func redactBrokers(a recorder.Recorder, brokers []BrokerRef) {
 		h := b.Connection.Host(b.Machine)
 		a.OnHosts(h)
 		a.RedactHost(h)
+	}
+}
+
+// explainNewBrokers tells a user of the Pulumi CLI, once, why a change of the brokers updates every topic and user. Hiding that
+// diff would leave the old addresses in the state, which is all that a refresh or a deletion receives.
+func (e *Env) explainNewBrokers(ctx context.Context, stored, declared []BrokerRef) {
+	if recorder.UnderCLI(ctx) && !slices.EqualFunc(stored, declared, func(a, b BrokerRef) bool { return a.Address == b.Address }) {
+		e.update.brokersExplained.Do(func() {
+			recorder.Note(ctx, "the diff ~brokers of topics and users only stores the new addresses in Pulumi's state")
+		})
 	}
 }

@@ -220,8 +220,8 @@ func (m Machine) ensure(ctx context.Context, s *MachineState, step machine.Step,
 		m.plan(ctx, a, false, step)
 		return nil
 	}
-	log, start := p.GetLogger(ctx), time.Now()
-	booted, err := testenv.Ensure(ctx, a.spec(), func(step string) { log.Info(strings.TrimPrefix(step, "machine ")) })
+	start := time.Now()
+	booted, err := testenv.Ensure(ctx, a.spec(), func(step string) { recorder.Phase(ctx, strings.TrimPrefix(step, "machine ")) })
 	if err == nil {
 		s.identify(booted)
 	}

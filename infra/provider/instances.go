@@ -7,7 +7,6 @@ import (
 	"slices"
 	"sync"
 
-	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi-go-provider/infer"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 	"golang.org/x/crypto/ssh"
@@ -174,10 +173,9 @@ func (r Instances) boot(ctx context.Context, m Instance, preview bool) (Instance
 		}
 		return is, nil
 	}
-	log := p.GetLogger(ctx)
 	h.InstanceID = is.ID
-	log.InfoStatus(m.Machine + ": waiting for SSH and cloud-init")
-	key, err := host.Boot{Pool: r.env.Fleet.Pool, TrustOnFirstUse: trusts, Waiting: func(err error) { log.InfoStatus("waiting for " + err.Error()) }}.Wait(ctx, h)
+	recorder.Waiting(ctx, "boot", m.Machine+": waiting for SSH and cloud-init")
+	key, err := host.Boot{Pool: r.env.Fleet.Pool, TrustOnFirstUse: trusts, Waiting: func(err error) { recorder.Waiting(ctx, "boot", "waiting for "+err.Error()) }}.Wait(ctx, h)
 	if err != nil || !trusts {
 		return is, err
 	}

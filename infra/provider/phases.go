@@ -25,6 +25,8 @@ type updateState struct {
 	changed sync.Map
 	// postponed maps scopes to their *postponedChecks.
 	postponed sync.Map
+	// brokersExplained limits explainNewBrokers to one message.
+	brokersExplained sync.Once
 }
 
 // brokersBehind returns the inputs of the Kafka resource that declares a broker, or nil.

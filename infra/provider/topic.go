@@ -188,6 +188,7 @@ func (t Topic) Update(ctx context.Context, req infer.UpdateRequest[TopicArgs, To
 		declared.Reassigns = t.mayReassign(req.Inputs)
 	}
 	if req.DryRun {
+		t.env.explainNewBrokers(ctx, req.State.Brokers, req.Inputs.Brokers)
 		return res, t.previewChange(ctx, req.Inputs, declared, req.State.TopicArgs)
 	}
 	err := t.ensure(ctx, req.Inputs, declared, req.Inputs.Partitions != req.State.Partitions)

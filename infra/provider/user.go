@@ -381,6 +381,7 @@ func (User) WireDependencies(f infer.FieldSelector, _ *UserArgs, state *UserStat
 // Update applies the declared ACLs, quotas and password.
 func (u User) Update(ctx context.Context, req infer.UpdateRequest[UserArgs, UserState]) (infer.UpdateResponse[UserState], error) {
 	if req.DryRun {
+		u.env.explainNewBrokers(ctx, req.State.Brokers, req.Inputs.Brokers)
 		state := UserState{UserArgs: req.Inputs} // a missing output is unknown in a preview
 		if u.declared(ctx, req.Inputs).KeepsLogin(req.State.stored()) && !slices.Contains(lifecycle.UnknownInputs(ctx), "password") {
 			state.Login = req.State.Login

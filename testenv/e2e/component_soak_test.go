@@ -64,7 +64,7 @@ func TestComponent_YAMLExample_Soak(t *testing.T) {
 		ops(t, 0, "topic", "delete", "single", "--yes")
 	})
 	step(t, "a running machine is replaced under load", func(t *testing.T) {
-		wantAll(t, s.must(t, 0, "pulumi up --yes").stdout, "kafka-3: removing kafka from the replaced machine at 172.30.132.13", "kafka-3 (replaced): stop service", "kafka-3: pinned", "1 deleted")
+		wantAll(t, s.must(t, 0, "pulumi up --yes").stdout, "kafka-3: removing kafka from the replaced machine at 172.30.132.13", "kafka-3: pinned", "1 deleted")
 		wantAll(t, on(t, testenv.Machine{Stack: stack, Name: "vm5"}, "cat /etc/weir/kafka/server.properties"), "\nnode.id=2\n")
 		l.logPause(t)
 		l.finish(t)

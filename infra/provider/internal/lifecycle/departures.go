@@ -3,7 +3,6 @@ package lifecycle
 import (
 	"context"
 
-	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi/sdk/v3/go/common/util/mapper"
 
 	"weir/infra/provider/internal/recorder"
@@ -42,9 +41,9 @@ func lostMachines(lost []departure.Lost) (all []LostMachine) {
 }
 
 func (e *Env) uninstaller(ctx context.Context) departure.Uninstaller {
-	log := p.GetLogger(ctx)
 	return departure.Uninstaller{
-		Fleet: e.Fleet, Warn: func(text string) { recorder.Warn(ctx, text) }, Info: log.Info, Status: log.InfoStatus,
+		Fleet: e.Fleet, Warn: func(text string) { recorder.Warn(ctx, text) },
+		Info: func(text string) { recorder.Phase(ctx, text) }, Status: func(text string) { recorder.Waiting(ctx, "replacement", text) },
 		OnStep: recorder.StepReporter(ctx), OnReplacedStep: recorder.ReplacedStepReporter(ctx),
 	}
 }

@@ -35,6 +35,8 @@ type Runs struct {
 
 	// batches maps a cluster's first machine to its *batch.
 	batches sync.Map
+	// logNamed makes only the first failure name the run log.
+	logNamed sync.Once
 
 	mu         sync.Mutex
 	log, plans *runlog.Log
@@ -125,6 +127,11 @@ func (r *Runs) Open(ctx context.Context, urn resource.URN, changes bool) (contex
 func (r *Runs) Work(ctx context.Context, urn resource.URN, action machine.Action, preview bool, do func(context.Context) (*p.InitializationFailed, error)) {
 	request := ctx // canceled when the engine disconnects, but not when it is interrupted
 	ctx, a := r.Open(ctx, urn, !preview)
+	if UnderCLI(ctx) && !preview {
+		phases := newProgress(func(text string) { p.GetLogger(request).InfoStatus(Render(request, text)) })
+		defer phases.end()
+		ctx = context.WithValue(ctx, progressKey{}, phases)
+	}
 	start := time.Now()
 	a.Write(runlog.Entry{Work: &runlog.Work{Action: action}})
 	partial, err := do(ctx)
@@ -140,6 +147,11 @@ func (r *Runs) Work(ctx context.Context, urn resource.URN, action machine.Action
 		ended.Error = strings.Join(partial.Reasons, "; ")
 	}
 	a.Write(runlog.Entry{Work: &ended})
+	if ended.Error != "" && UnderCLI(ctx) && a.log != nil {
+		r.logNamed.Do(func() {
+			p.GetLogger(ctx).Info("the run log is " + a.log.Path() + Render(ctx, "; to list its steps, run `ops runs show "+a.log.ID()+"`"))
+		})
+	}
 }
 
 // Stack returns the name of the resource's stack.

@@ -23,7 +23,7 @@ func Warn(ctx context.Context, text string) {
 	From(ctx).Write(runlog.Entry{Warning: text})
 }
 
-// StepReporter returns a callback that logs one line per completed step.
+// StepReporter returns a callback that records each completed step, and sends it to ops.
 func StepReporter(ctx context.Context) func(machine.Event) { return labeledStepReporter(ctx, "") }
 
 // ReplacedStepReporter is like StepReporter, but distinguishes a replaced machine from its replacement, which has the same
@@ -41,6 +41,10 @@ func labeledStepReporter(ctx context.Context, label string) func(machine.Event) 
 			Warn(ctx, fmt.Sprintf("%s: %s; the next run tries again", ev.Machine, ev.Step))
 			return
 		}
+		if phases := progressOf(ctx); phases != nil {
+			phases.step(ev)
+			return
+		}
 		log.Info(fmt.Sprintf("%s%s: %s [%s]", cmp.Or(ev.Machine, clusterLabel), label, ev.Step, ev.Took.Round(timeUnit)))
 	}
 }
@@ -55,6 +59,13 @@ func GateReporter(ctx context.Context) func(rollout.Event) {
 		return func(machine, text string) { show(cmp.Or(machine, clusterLabel) + ": " + Render(ctx, text)) }
 	}
 	display := rollout.Display(showWith(log.InfoStatus), showWith(log.Info))
+	if phases := progressOf(ctx); phases != nil {
+		display = func(ev rollout.Event) {
+			if phases.gate(ev); ev.Phase == rollout.Finished && ev.Err != nil {
+				showWith(log.Warning)(ev.Machine, fmt.Sprintf("cannot %s, continuing: %s", ev.Step, ev.Cause()))
+			}
+		}
+	}
 	return func(ev rollout.Event) {
 		record(ev)
 		display(ev)
@@ -73,8 +84,24 @@ func Note(ctx context.Context, text string) {
 }
 
 // Status is like [Note], for a message that the next one replaces.
-func Status(ctx context.Context, text string) {
-	p.GetLogger(ctx).InfoStatus(clusterLabel + ": " + Render(ctx, text))
+func Status(ctx context.Context, text string) { Waiting(ctx, clusterLabel, clusterLabel+": "+text) }
+
+// Waiting shows the latest state of a wait for subject. It can be called at any rate.
+func Waiting(ctx context.Context, subject, text string) {
+	if phases := progressOf(ctx); phases != nil {
+		phases.set(subject, text)
+		return
+	}
+	p.GetLogger(ctx).InfoStatus(Render(ctx, text))
+}
+
+// Phase announces a phase of a change. ops prints it as a step, whereas the Pulumi CLI shows it as a status.
+func Phase(ctx context.Context, text string) {
+	if phases := progressOf(ctx); phases != nil {
+		phases.set(text, text)
+		return
+	}
+	p.GetLogger(ctx).Info(text)
 }
 
 // BeginMoves records the start of a reassignment.
