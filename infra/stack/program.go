@@ -19,6 +19,10 @@ const Output = program.Output
 // UsersOutput is the name of the secret stack output that holds the users' passwords, as a JSON map of [Login].
 const UsersOutput = users.Output
 
+// ListOutput is the name of the stack output that lists which of bootstrapServers, rankingUrl and dashboardUrl
+// [Program] exported, separated by commas. A custom program's output of the same name takes precedence, and is not listed.
+const ListOutput = program.ListOutput
+
 // Login holds a user's current password.
 type Login = users.Login
 

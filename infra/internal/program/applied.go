@@ -11,8 +11,7 @@ import (
 	"weir/infra/internal/parse"
 )
 
-// outputApplied adds the outputs that record the stack's configuration. They resolve together with the description of the
-// cluster, so a failed update keeps the previous ones.
+// outputApplied adds the outputs that record the stack's configuration.
 func outputApplied(d *declare.Declaration) error {
 	lookup := func(key string) (string, bool) {
 		value, _ := d.Context.GetConfig(config.Namespace + key)
@@ -25,10 +24,12 @@ func outputApplied(d *declare.Declaration) error {
 	}
 	record := applied.New(d.Config, cluster, lookup)
 	text, err := json.Marshal(record)
-	onSuccess := func(value string) pulumi.Output {
-		return d.Outputs[Output].ApplyT(func(string) string { return value })
-	}
-	d.Outputs[applied.Output] = pulumi.ToSecret(onSuccess(string(text)))
-	d.Outputs[applied.DigestOutput] = pulumi.Unsecret(onSuccess(record.Digest()))
+	d.Outputs[applied.Output] = pulumi.ToSecret(onSuccess(d, string(text)))
+	d.Outputs[applied.DigestOutput] = pulumi.Unsecret(onSuccess(d, record.Digest()))
 	return err
+}
+
+// onSuccess returns an output that resolves together with the description of the cluster, so a failed update keeps the previous one.
+func onSuccess(d *declare.Declaration, value string) pulumi.Output {
+	return d.Outputs[Output].ApplyT(func(string) string { return value })
 }

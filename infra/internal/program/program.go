@@ -30,6 +30,7 @@ func Run(ctx *pulumi.Context, root, state string, without []string, warn bool) (
 	if err := catalog.Jobs().Check(ctx.Context(), cfg, root, d.Cluster).Err(); err != nil {
 		return nil, err
 	}
+	addresses := endpoints(d.Cluster) // the outputs of Declare modify d.Cluster concurrently
 	declared, err := Declare(d)
 	if err == nil {
 		err = outputApplied(d)
@@ -40,6 +41,7 @@ func Run(ctx *pulumi.Context, root, state string, without []string, warn bool) (
 	for name, value := range d.Outputs {
 		ctx.Export(name, value)
 	}
+	exportEndpoints(d, addresses)
 	return declared, nil
 }
 
@@ -87,13 +89,7 @@ func resources(d *declare.Declaration) *Resources {
 	if d.Brokers == nil {
 		return r
 	}
-	addresses := d.Cluster.Bootstrap()
-	if d.Cluster.Kafka.Closed() {
-		addresses = d.Cluster.BootstrapPasswords()
-	}
-	if l := d.Cluster.PublishedListener(); l != nil {
-		addresses = d.Cluster.BootstrapExternal(*l)
-	}
+	addresses := bootstrap(d.Cluster)
 	r.Brokers, r.Authority = d.BrokerRefs(), d.Brokers.Trust
 	r.Bootstrap = d.Brokers.URN().ApplyT(func(pulumi.URN) []string { return addresses }).(pulumi.StringArrayOutput)
 	return r

@@ -1,6 +1,7 @@
 package drive
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -38,7 +39,7 @@ func (s *Stack) CheckCustomProgram() error {
 				return fmt.Errorf("the state of stack %s was moved to %s; run git pull to update %s", s.Name, to, projectFile)
 			}
 			for _, name := range slices.Sorted(maps.Keys(r.Outputs)) {
-				if !slices.Contains([]string{stack.Output, stack.UsersOutput, stack.AppliedOutput, stack.AppliedDigestOutput, state.RepairOutput}, name) {
+				if !slices.Contains(ourOutputs(r), name) {
 					others = append(others, "output "+name)
 				}
 			}
@@ -50,6 +51,13 @@ func (s *Stack) CheckCustomProgram() error {
 		return nil
 	}
 	return &CustomProgramError{s.Name, others}
+}
+
+// ourOutputs returns the names that weir uses among the outputs of the stack resource.
+func ourOutputs(r state.Resource) []string {
+	var listed string
+	_ = json.Unmarshal(r.Outputs[stack.ListOutput], &listed) // absent from older states
+	return append(strings.Split(listed, ","), stack.Output, stack.UsersOutput, stack.AppliedOutput, stack.AppliedDigestOutput, stack.ListOutput, state.RepairOutput)
 }
 
 // ours reports whether weir's program declared the resource. Go programs record a stack trace for each

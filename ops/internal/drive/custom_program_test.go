@@ -50,7 +50,8 @@ func declaredBy(t *testing.T, program pulumi.RunFunc, outputs ...string) string 
 	}
 	known := map[string]string{}
 	for _, name := range outputs {
-		known[name] = "known"
+		name, value, _ := strings.Cut(name, "=")
+		known[name] = value
 	}
 	r.all = append(r.all, map[string]any{"type": "pulumi:pulumi:Stack", "urn": "urn:pulumi:demo::weir::pulumi:pulumi:Stack::weir-demo", "outputs": known})
 	text, err := json.Marshal(map[string]any{"version": 3, "checkpoint": map[string]any{"latest": map[string]any{"resources": r.all}}})
@@ -89,6 +90,9 @@ func TestOthers_DetectsCustomProgramResources(t *testing.T) {
 		{"built-in program", declaredBy(t, ours, "cluster", "users"), nil},
 		{"additional user", declaredBy(t, teams, "cluster", "users"), []string{"User reports"}},
 		{"additional output", declaredBy(t, ours, "cluster", "team"), []string{"output team"}},
+		{"listed outputs", declaredBy(t, ours, "bootstrapServers", "rankingUrl", "weir:outputs=bootstrapServers,rankingUrl"), nil},
+		{"overridden output", declaredBy(t, ours, "bootstrapServers", "rankingUrl", "weir:outputs=rankingUrl"), []string{"output bootstrapServers"}},
+		{"custom output in a state without the list", declaredBy(t, ours, "bootstrapServers"), []string{"output bootstrapServers"}},
 		{"state without stack traces", `{"checkpoint": {"latest": {"resources": [{"type": "weir:index:Host", "urn": "urn:pulumi:demo::weir::weir:index:Host::a"}]}}}`, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {

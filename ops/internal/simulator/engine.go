@@ -190,7 +190,7 @@ func (o *operation) update(ctx context.Context, d declaration) (cluster inventor
 		cluster = withOutputs(d.inventory, o.resources[simulated[1]].outputs)
 		described, _ := json.Marshal(cluster)
 		record, _ := json.Marshal(d.record)
-		o.outputs = state.Object{stack.Output: string(described), stack.AppliedOutput: string(record), stack.AppliedDigestOutput: d.record.Digest()}
+		o.outputs = state.Object{stack.Output: string(described), stack.AppliedOutput: string(record), stack.AppliedDigestOutput: d.record.Digest(), stack.ListOutput: ""}
 	}
 	for _, urn := range slices.Backward(slices.Sorted(maps.Keys(o.resources))) { // ZooKeeper precedes its hosts
 		if !slices.Contains(declared, urn) {

@@ -274,7 +274,7 @@ func (r *run) updateDescription(ctx context.Context) error {
 }
 
 // recordIsStale reports whether a run without changes still has to record its configuration as the applied one. An edit can
-// affect no resource, and an earlier run can have failed after its last change.
+// affect no resource, an earlier run can have failed after its last change, and an earlier version exported fewer outputs.
 func (r *run) recordIsStale(ctx context.Context) bool {
 	switch {
 	case r.changes.Any():
@@ -286,7 +286,7 @@ func (r *run) recordIsStale(ctx context.Context) bool {
 	}
 	edits, _ := r.stack.UnappliedEdits(ctx, r.stack.Config) // the plan has read the same file and state
 	partly, _ := r.stack.PartlyApplied(ctx)
-	return !r.stack.HasRecord() || len(edits) > 0 || partly
+	return !r.stack.HasRecord() || r.stack.State().Output(stack.ListOutput) == nil || len(edits) > 0 || partly
 }
 
 // report prints a summary of the changes.
