@@ -9,6 +9,10 @@ config:
       user: fams
       privateKeyFile: ~/.ssh/id_ed25519
       knownHosts: ~/.ssh/known_hosts
+    # Scripts must pass --yes to change the cluster, and --yes-delete-data to expire records.
+    requireConfirmation: true
+    # pulumi up ends each change with the checks of ops verify.
+    verify: true
     # An exact reproduction of the article's cluster, with the same software, user, paths and
     # properties files. See docs/demo.md for the drawbacks.
     zookeeper:
@@ -23,7 +27,7 @@ config:
       dataDir: /home/fams/kafka-logs
       plain: true
     topics:
-      - {name: user-behavior-topic, partitions: 3}
+      - {name: user-behavior-topic, partitions: 3, replicationFactor: 3}
     jobs:
       - {name: producer, kind: producer, machine: forum-1, topic: user-behavior-topic}
       - {name: popularity, kind: popularity, machine: forum-2, topic: user-behavior-topic}

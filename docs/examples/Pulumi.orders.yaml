@@ -6,9 +6,12 @@ config:
       - {name: orders-2, address: 192.168.1.2, rack: hall-b}
       - {name: orders-3, address: 192.168.1.3, rack: hall-c}
     ssh: {user: admin, privateKeyFile: ~/.ssh/id_ed25519, knownHosts: ~/.ssh/known_hosts}
+    requireConfirmation: true
+    verify: true
     kafka:
       mode: kraft
       version: 4.4.0
+      diskReserve: 1g
       tls: {}
       heap: 4g
       dataDir: /srv/kafka

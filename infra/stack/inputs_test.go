@@ -23,7 +23,7 @@ import (
 func examples(t *testing.T) map[string]string {
 	t.Helper()
 	all := map[string]string{}
-	for _, pattern := range []string{"testdata/config/*.yaml", "../../ops/internal/draft/testdata/released/*.yaml", "../../docs/examples/*.yaml"} {
+	for _, pattern := range []string{"testdata/config/*.yaml", "../../docs/examples/*.yaml", "../../ops/internal/draft/testdata/released/*.yaml"} { // the last file of a name counts
 		files, err := filepath.Glob(pattern)
 		if err != nil || len(files) == 0 {
 			t.Fatalf("%s: no stack files: %v", pattern, err)

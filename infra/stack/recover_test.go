@@ -42,6 +42,8 @@ func recoverableCluster(t *testing.T, file string) string {
 	cluster["ssh"] = map[string]any{"agent": true, "insecureIgnoreHostKey": true}
 	delete(cluster, "containers")
 	delete(cluster, "java")
+	delete(cluster, "requireConfirmation")
+	delete(cluster, "verify")
 	for _, m := range cluster["machines"].([]any) {
 		for _, key := range []string{"container", "sshAddress", "port", "user", "hostKey"} {
 			delete(m.(map[string]any), key)
@@ -192,7 +194,7 @@ func TestRecover_RoundTrip(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			files[name+" "+filepath.Base(path)] = string(text)
+			files[name+" "+filepath.Base(path)] = strings.ReplaceAll(string(text), "http: {}", "http: {access: public}") // the default only in containers
 		}
 	}
 	read("test", "testdata/config/*.yaml")

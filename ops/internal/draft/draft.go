@@ -262,7 +262,7 @@ log.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 3, transa
 {{end}}
 {{- .Presets.Sections}}
 {{- if .Demo}}    topics:
-      - {name: user-behavior-topic, partitions: 3}
+      - {name: user-behavior-topic, partitions: 3{{if ge (len .Machines) 3}}, replicationFactor: 3{{end}}}
     jobs:
       - {name: producer, kind: producer, machine: {{yaml .First}}, topic: user-behavior-topic}
       - {name: popularity, kind: popularity, machine: {{yaml .Second}}, topic: user-behavior-topic{{if .Page}}, http: {}{{end}}}

@@ -71,11 +71,8 @@ func Restore(ctx context.Context, a *app.App, p drive.Project) (written bool, er
 	return true, nil
 }
 
-// Write validates a new stack and writes its file atomically. Other lines in an existing file are preserved.
-func Write(a *app.App, p drive.Project, name string, d Draft, force bool) error {
-	if err := chooseSubnet(a, p, name, &d); err != nil {
-		return err
-	}
+// withSafeguards adds the keys that are off by default only because older stacks lack them.
+func (d Draft) withSafeguards(name string) Draft {
 	_, builtin := Builtin(name)
 	disposable := builtin && d.Containers > 0
 	d.verify = d.Recovered == nil // a recovered stack may have scripts that predate these keys
@@ -86,7 +83,15 @@ func Write(a *app.App, p drive.Project, name string, d Draft, force bool) error 
 	case !disposable:
 		d.diskReserve = "64m" // containers share this host's disk
 	}
-	text, err := d.YAML(name)
+	return d
+}
+
+// Write validates a new stack and writes its file atomically. Other lines in an existing file are preserved.
+func Write(a *app.App, p drive.Project, name string, d Draft, force bool) error {
+	if err := chooseSubnet(a, p, name, &d); err != nil {
+		return err
+	}
+	text, err := d.withSafeguards(name).YAML(name)
 	if err != nil {
 		return err
 	}

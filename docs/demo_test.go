@@ -1,0 +1,66 @@
+package docs
+
+import (
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"weir/infra/stack"
+)
+
+// generatedFile matches the path of a file on a machine, and some of its lines.
+var generatedFile = regexp.MustCompile("(?m)^# (/\\S+).*\n((?:[^#`\n].*\n)+)")
+
+func TestDemo_ShowsGeneratedFiles(t *testing.T) {
+	c, err := stack.ParseFile(stack.Source{Stack: "local", Root: "/project"}, []byte(read(t, "examples/Pulumi.local.yaml")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	machines, err := c.Subjects("/project")
+	if err != nil {
+		t.Fatal(err)
+	}
+	files := map[string]string{}
+	for _, state := range machines[0].States {
+		for _, f := range state.Files {
+			files[f.Path] = f.Content
+		}
+	}
+	shown := generatedFile.FindAllStringSubmatch(read(t, "demo.md"), -1)
+	if len(shown) != 3 {
+		t.Fatalf("got %d files in demo.md, want 3", len(shown))
+	}
+	for _, f := range shown {
+		for line := range strings.Lines(f[2]) {
+			if !strings.Contains("\n"+files[f[1]], "\n"+line) {
+				t.Errorf("%s: got\n%s\nwant the line %q of demo.md", f[1], files[f[1]], line)
+			}
+		}
+	}
+}
+
+// A copy of an example must be as safe as a file from ops init.
+func TestDocs_ExampleStacksHaveInitsSafeguards(t *testing.T) {
+	examples := map[string][]string{}
+	files, _ := filepath.Glob("examples/Pulumi.*.yaml") // the pattern is valid
+	for _, file := range files {
+		examples[file] = []string{read(t, file)}
+	}
+	for page, text := range pages(t) {
+		examples[page] = slices.DeleteFunc(fence.FindAllString(text, -1), func(block string) bool { return !strings.Contains(block, "weir:cluster:") })
+	}
+	for source, texts := range examples {
+		for _, text := range texts {
+			disposable := strings.Contains(text, "container: true")
+			for key, wanted := range map[string]bool{
+				"verify: true": true, "requireConfirmation: true": !disposable, "diskReserve: ": !disposable && !strings.Contains(text, "plain: true"),
+			} {
+				if wanted && !strings.Contains(text, key) {
+					t.Errorf("%s: got a stack file without %q, want the keys that ops init writes", source, key)
+				}
+			}
+		}
+	}
+}
