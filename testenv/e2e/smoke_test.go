@@ -40,7 +40,7 @@ type smoke struct {
 
 func testSmoke_MigratesAndOperatesSecuredCluster(t *testing.T) {
 	s := &smoke{clusterPair: clusterPair{old: newSSHStack(t, "old", 4), next: newSSHStack(t, "next", 1, 2, 3), read: &tally{t: t, seen: map[int]int{}}}}
-	step(t, "pulumi up with ZooKeeper", s.installWithPulumi)
+	step(t, "source cluster", s.installSource)
 	step(t, "secured KRaft", s.installSecured)
 	step(t, "Connect and mirror", s.cutOver)
 	step(t, "backup and restore", s.restore)
@@ -49,13 +49,8 @@ func testSmoke_MigratesAndOperatesSecuredCluster(t *testing.T) {
 	step(t, "down", s.down)
 }
 
-func (s *smoke) installWithPulumi(t *testing.T) {
-	s.old.declare(t, oldSections+"topics: [{name: orders, partitions: 3}]\n")
-	shell := newShell(t, s.old.project, s.old.name)
-	shell.must(t, 0, "pulumi stack init "+s.old.name)
-	shell.must(t, 0, "pulumi up --yes --skip-preview")
-	wantAll(t, s.old.run(t, 0, "repair", "--dry-run", "--slow", busyHost).stdout, "no changes")
-	wantAll(t, s.old.run(t, 0, "up", "--yes", "--slow", busyHost).stdout, "no changes, checked in", "is healthy")
+func (s *smoke) installSource(t *testing.T) {
+	s.old.up(t, 0, oldSections+"topics: [{name: orders, partitions: 3}]\n")
 	s.atOld = newShopClient(t, s.old.machines[0].Address+":9092", nil)
 }
 
