@@ -92,6 +92,9 @@ func (c *filesCluster) runCases(t *testing.T) {
 	for _, action := range slices.Sorted(maps.Keys(batches)) {
 		c.try(t, "batch-"+action, damageCase{action: action}, func(t *testing.T, node int) {
 			c.damage(t, node, batches[action]...)
+			if c.followAdvice(t) { // the broker may have rewritten a file before the first check
+				t.Log("ops verify reported a file of the batch")
+			}
 			c.roll(t, node)
 		})
 	}

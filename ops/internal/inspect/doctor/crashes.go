@@ -83,8 +83,15 @@ func (r *Report) crashFix(name string, dirs []string, cause string) string {
 		return "correct the setting first, as described above"
 	case r.needsUpdate && len(r.UnappliedEdits) > 0:
 		return "if the unfinished update caused this, correct or revert its edits (" + phrase.List(r.UnappliedEdits) + "), then run `ops up`"
+	case slices.ContainsFunc(dirs, func(dir string) bool { return failedToOpen(cause, dir) }):
+		return "no damaged file was found, so wait until the broker has started, and check again"
 	case strings.Contains(cause, "OutOfMemoryError"):
 		return "raise the service's heap, or the limit in its jvmOptions, and run `ops up`"
 	}
 	return "run `ops repair` to restore the service's files and data directory"
+}
+
+// failedToOpen reports whether a crash was caused by a missing or inaccessible checkpoint in a log directory, which a repair does not restore.
+func failedToOpen(cause, dir string) bool {
+	return regexp.MustCompile(`(AccessDeniedException:|NoSuchFileException:|reading checkpoint file) ` + regexp.QuoteMeta(path.Clean(dir)) + `/[\w-]+( |$)`).MatchString(cause)
 }

@@ -23,3 +23,10 @@ func TestCrashFix(t *testing.T) {
 		}
 	}
 }
+
+func TestCrashFix_AdvisesNoRepairOnceTheFileIsBack(t *testing.T) {
+	got := new(Report).crashFix("m", []string{"/data"}, "Caused by: java.nio.file.AccessDeniedException: /data/cleaner-offset-checkpoint")
+	if !strings.Contains(got, "wait until") {
+		t.Errorf("got %q, want the advice to wait", got)
+	}
+}

@@ -90,7 +90,7 @@ func (r fileRepairs) next(n opsconn.Node, d storage.DamagedFile) string {
 	case d.Kind == storage.EmptyFile && (d.OfMetadata() || r.replicated(n.ID, d.Log())):
 		return run("find " + remote.Quote(d.File()) + " -empty -delete")
 	case d.Kind == storage.BadCheckpoint:
-		return run("truncate -s 0 " + remote.Quote(d.File()))
+		return run(fmt.Sprintf("truncate -s 0 %s && chown %s: %[1]s", remote.Quote(d.File()), remote.Quote(d.User)))
 	case d.NeedsRebuild() && r.replicated(n.ID, d.Log()) && r.manual:
 		return setAside
 	case d.NeedsRebuild() && r.replicated(n.ID, d.Log()):

@@ -20,6 +20,10 @@ function required(name, file) {
   else if (bytes[file] == 0) damaged(name, file, "is empty")
 }
 
+function required_checkpoint(dir, name) {
+  if (!((dir, name) in checkpoint)) print "checkpoint", dir, name, "is missing"
+}
+
 # sparse divides a segment into windows of half the unallocated bytes, so that a hole covers at least one of them.
 function sparse(dir, file, unallocated,    window, windows) {
   window = int(unallocated / 32) * 16
@@ -65,6 +69,7 @@ $1 == "file" {
   usable = substr($8, 6, 1) == "w" || (name == "meta.properties" && substr($8, 8, 1) == "r")
   if (uid != 0 && $7 != uid && !usable && !foreign[$2, name]++) print "owner", $2, ($3 == "" ? "." : $3), "is owned by uid " $7
   if (name == "meta.properties") identity[$2] = $5
+  if (name ~ /-checkpoint$/) checkpoint[$2, name] = 1
   if ($4 == "l") reported[name] = 1 # its files are not listed
   home[name] = $2; bytes[$3] = $5 + 0
   if (base ~ /\.log$/) {
@@ -91,6 +96,12 @@ END {
   # In ZooKeeper mode, a broker writes a missing meta.properties or partition.metadata again.
   for (dir in used) {
     if (dir in identity ? identity[dir] == 0 : kraft) print "identity", dir, "meta.properties", (dir in identity ? "is empty" : "is missing")
+  }
+  # A broker creates its checkpoints when it starts, and halts if it reads one that has been deleted since. Kafka 0.8 runs no cleaner.
+  for (name in active) if (name != metadata && name in home) serving[home[name]] = 1
+  for (dir in serving) {
+    required_checkpoint(dir, "replication-offset-checkpoint")
+    if (dir in identity && !no_cleaner) required_checkpoint(dir, "cleaner-offset-checkpoint")
   }
   for (i = 1; i <= segments; i++) {
     file = opened[i]; name = log_of[file]; stem = substr(file, 1, length(file) - 4)

@@ -44,7 +44,7 @@ const (
 	BadIdentity DamageKind = "identity"
 	// EmptyFile is a file that stops Kafka if it is empty, but not if it is missing.
 	EmptyFile DamageKind = "empty"
-	// BadCheckpoint is a malformed offset checkpoint of a log directory. Kafka accepts an empty one.
+	// BadCheckpoint is a malformed or deleted offset checkpoint of a log directory. Kafka accepts an empty one.
 	BadCheckpoint DamageKind = "checkpoint"
 	// BadLog is a file of a replica or of the metadata log, which then has to be replicated again.
 	BadLog DamageKind = "log"

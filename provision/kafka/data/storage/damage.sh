@@ -4,6 +4,7 @@
 # It needs the functions of the unit's files.sh.
 : "${pid?}" "${uid:?}" "${config?}" "${logs:?}"
 kraft=$(grep -cs '^process\.roles=.' -- "$config")
+no_cleaner=$(grep -cis '^log\.cleaner\.enable=false' -- "$config")
 
 # Kafka keeps every segment open, with the file position at the end of its records. In a container, only the process's own user can
 # list its open files.
@@ -41,7 +42,7 @@ lacks_footer() { case $(tail -c 16 -- "$1" | od -An -tx1) in '' | *' 08 00 00 00
 
 scan() {
   if [ "$logs" = '*' ]; then installation "$@"; fi
-  { open_segments; corrupt_segments; files "$@"; } 2>/dev/null | awk -F '\t' -v OFS='\t' -v uid="$uid" -v kraft="${kraft:-0}" -v first="$1" "${rules:?}" |
+  { open_segments; corrupt_segments; files "$@"; } 2>/dev/null | awk -F '\t' -v OFS='\t' -v uid="$uid" -v kraft="${kraft:-0}" -v no_cleaner="${no_cleaner:-0}" -v first="$1" "${rules:?}" |
     while IFS='	' read -r kind dir path rest; do
       case $kind in
       sparse) has_hole "$dir/$path" "${rest% *}" "${rest#* }" 2>/dev/null || continue; kind=log rest='was truncated' ;;

@@ -33,6 +33,7 @@ func runningNode(t *testing.T, dir string) Disk {
 		for f in unit journal etc/key.pem; do echo x >$f; done
 		printf 'records\32\0\0\0\10\0\0\0\4\6\0\0\0\0' >data/$M/7-1.checkpoint
 		printf '0\n2\nt 0 17\nt 1 23\n' >data/cleaner-offset-checkpoint
+		: >data/replication-offset-checkpoint
 		id=r94aUqn2S0K-nWJ2VJJt4g
 		printf '#\ncluster.id=%s\nnode.id=1\nversion=1\ndirectory.id=%s\n' $id $id >data/meta.properties
 		printf 'version: 0\ntopic_id: %s' $id >data/t-0/partition.metadata
@@ -106,6 +107,9 @@ func TestDamage_RealShell(t *testing.T) {
 		"zeros in a record":          {"dd if=/dev/zero of=data/t-0/5.log bs=1k seek=1 count=100 conv=notrunc", ""},
 		"partial snapshot":           {"truncate -s 10 data/$M/7-1.checkpoint", "log $M/7-1.checkpoint is incomplete"},
 		"partial checkpoint":         {"truncate -s 11 data/cleaner-offset-checkpoint", "checkpoint cleaner-offset-checkpoint is incomplete"},
+		"deleted checkpoint":         {"rm data/cleaner-*", "checkpoint cleaner-offset-checkpoint is missing"},
+		"deleted high watermarks":    {"rm data/replication-*", "checkpoint replication-offset-checkpoint is missing"},
+		"disabled cleaner":           {"rm data/cleaner-*; echo log.cleaner.enable=false >>etc/server.properties", ""},
 		"empty checkpoint":           {": >data/cleaner-offset-checkpoint", ""},
 		"partial configuration":      {"truncate -s 25 etc/server.properties", "installation server.properties ends in the middle of a line"},
 		"failed read":                {`echo "` + failedRead + `t-0/5.log." >journal`, "log t-0/5.log is corrupt"},
