@@ -20,7 +20,9 @@ func TestArticle_SlowOperations_Soak(t *testing.T) {
 	t.Run("server.2 with the address of server.3: member 2 never leads", f.testDuplicateAddress)
 	step(t, "rolling restart", func(t *testing.T) {
 		before := f.processes(t)
-		f.mustOps(t, 0, "roll", "--stack", articleStack, "--yes")
+		f.mustOps(t, 0, "verify", "--stack", articleStack, "--exit-when-healthy", "--timeout", "90s")
+		f.mustOps(t, 0, "roll", "--stack", articleStack, "--yes", "--zookeeper")
+		f.mustOps(t, 0, "verify", "--stack", articleStack, "--exit-when-healthy", "--timeout", "90s")
 		for i, now := range f.processes(t) {
 			if now == before[i] {
 				t.Errorf("the broker of %s is the process %s that it was: it was not rolled", f.machines[i].Name, now)

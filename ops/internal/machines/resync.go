@@ -30,7 +30,9 @@ func ResyncMembers(ctx context.Context, a *app.App, s *opsconn.Session, consent 
 			return nil, fmt.Errorf("zookeeper on %s is damaged again: %s", name, next.Problem())
 		}
 		for _, m := range all {
-			if m.NeedsResync() && (consent.DryRun || refusal != nil || m.Member == next.Member) {
+			if m.NeedsResync() && refusal != nil {
+				a.Console.Warn("zookeeper on " + m.Member.Machine + ": " + m.Problem())
+			} else if m.NeedsResync() && (consent.DryRun || m.Member == next.Member) {
 				a.Console.Warn("zookeeper on " + m.Member.Machine + ": " + m.Problem() + "; the repair must restart it with the leader's data")
 			}
 		}
