@@ -11,7 +11,7 @@ import (
 
 // A lost state and a recreated input topic are both reported with the advice to rebuild, and that advice restores the cluster's health.
 func TestCalculator_RebuildRestoresHealth_Soak(t *testing.T) {
-	const advice = "ops job rebuild popularity"
+	advice := "ops job rebuild --stack " + stackName + " popularity"
 	p := cluster(t)
 	ops := func(t *testing.T, code int, command string) string {
 		t.Helper()
