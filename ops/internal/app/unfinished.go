@@ -2,6 +2,7 @@ package app
 
 import (
 	"context"
+	"errors"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -149,6 +150,20 @@ func (a *App) ForMoves(s *opsconn.Session) *reassign.Session {
 		dir = filepath.Dir(string(logs))
 	}
 	return s.ForMoves(dir)
+}
+
+// CleanUpReassignment removes the throttles and cordons of a killed run, unless replicas are moving.
+func (a *App) CleanUpReassignment(ctx context.Context, s *opsconn.Session) error {
+	if a.MoveRecord(ctx, s).Empty() {
+		return nil
+	}
+	run := reassign.Run{Session: a.ForMoves(s), OnResult: a.Println, OnProgress: a.Console.Progress, Warn: a.Console.Warn}
+	log, left, err := reassign.OpenLog(ctx, run.Session, a.Console.Note)
+	if err != nil {
+		return err
+	}
+	run.Log = log
+	return errors.Join(run.ResumeIfIdle(ctx, left), log.Close())
 }
 
 // interruptedRecovery returns the command that resumes a quorum recovery, or "".

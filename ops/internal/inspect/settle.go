@@ -39,9 +39,11 @@ func SettleTimeout(c inventory.Cluster) time.Duration {
 // VerifySettled verifies a cluster after an up and prints the report. It elects preferred leaders and retries
 // failed checks until they pass or wait has elapsed. A cluster whose servers are still starting, or whose checks did not
 // complete, always gets its [SettleTimeout].
-func VerifySettled(ctx context.Context, a *app.App, cluster inventory.Cluster, wait time.Duration) (report.Report, error) {
+// done lists the next steps that the caller has just performed.
+func VerifySettled(ctx context.Context, a *app.App, cluster inventory.Cluster, wait time.Duration, done ...string) (report.Report, error) {
 	found, err := settle(ctx, cluster, a.Connection(), wait, a.Console.Note)
 	if err == nil {
+		found = found.After(done...)
 		_, err = commands{a}.report(found, "table")
 	}
 	return found, err
@@ -55,7 +57,7 @@ func VerifyForPulumi(ctx context.Context, cluster inventory.Cluster, logins map[
 		return "", false, err
 	}
 	var text strings.Builder
-	err = report.WriteTable(&text, found, table.Style{})
+	err = report.WriteTable(&text, found.After(report.Up, report.Repair), table.Style{})
 	return strings.TrimSpace(text.String()), found.ExitCode() == exit.OK, err
 }
 
@@ -101,7 +103,7 @@ func settle(ctx context.Context, cluster inventory.Cluster, options opsconn.Opti
 	if ctx.Err() != nil {
 		return found, app.ErrUnverified
 	}
-	return found.AfterUp(), nil
+	return found, nil
 }
 
 // isStarting reports whether a server has just started, and waiting may make the cluster healthy.

@@ -20,7 +20,8 @@ import (
 )
 
 // RebuildGaps offers to rebuild the replicas that are missing records or files, one broker at a time. It is a step of a logged run.
-func RebuildGaps(ctx context.Context, a *app.App, s *opsconn.Session, consent *app.Consent) error {
+// It calls done for each broker.
+func RebuildGaps(ctx context.Context, a *app.App, s *opsconn.Session, consent *app.Consent, done func(machine string, replicas int)) error {
 	if s.RequireFeature(opsconn.AdminFeatures) != nil {
 		return nil
 	}
@@ -45,7 +46,7 @@ func RebuildGaps(ctx context.Context, a *app.App, s *opsconn.Session, consent *a
 		a.Console.Warn(defects.Describe(gates.Brokers[name]) + "; the repair must " + what)
 		yes, err := a.Confirm(consent, what)
 		if yes {
-			err = rebuildGapsOf(ctx, a, reclaim.Broker{Session: s, Gates: gates, Machine: name})
+			err = rebuildGapsOf(ctx, a, reclaim.Broker{Session: s, Gates: gates, Machine: name}, func() { done(name, len(own)) })
 		}
 		// A broker may be able to stop once a later one has been rebuilt.
 		if errs = append(errs, err); err != nil && !errors.Is(err, cluster.ErrGap) && !errors.Is(err, reclaim.ErrNoSource) {
@@ -55,7 +56,7 @@ func RebuildGaps(ctx context.Context, a *app.App, s *opsconn.Session, consent *a
 	return errors.Join(errs...)
 }
 
-func rebuildGapsOf(ctx context.Context, a *app.App, b reclaim.Broker) error {
+func rebuildGapsOf(ctx context.Context, a *app.App, b reclaim.Broker, done func()) error {
 	lock, err := machine.Acquire(ctx, b.Session.On(b.Machine), runlog.Begin{}.WithCurrentProcess().Holder())
 	if err != nil {
 		return err
@@ -67,6 +68,10 @@ func rebuildGapsOf(ctx context.Context, a *app.App, b reclaim.Broker) error {
 	}
 	journal.Record(ctx, b.Session.On(b.Machine), a.CommandLine())
 	progress := a.Console.NewProgress()
-	defer progress.StartHeartbeat("rebuilding the replicas")()
-	return b.Run(ctx, plan, observe(progress, nil, a.Log()))
+	stop := progress.StartHeartbeat("rebuilding the replicas")
+	err = b.Run(ctx, plan, observe(progress, nil, a.Log()))
+	if stop(); err == nil {
+		done()
+	}
+	return err
 }

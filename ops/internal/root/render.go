@@ -41,7 +41,7 @@ func renderCommands(a *app.App, text string) string {
 		if a.IsClient() { // outside a checkout
 			return "ops " + withTarget(a, c)
 		}
-		if pulumiCommand(c, hint.Target{Stack: a.Stack}) != "" && a.ManagedByProgram() && (c.Words()[0] != "repair" || !a.SelectsClusterResource()) { // ops refuses these commands
+		if pulumiCommand(c, hint.Target{Stack: a.Stack}) != "" && a.ManagedByProgram() && (c.Words()[0] != "repair" || !a.SelectsClusterResource()) { // ops cannot run this update
 			return pulumiCommand(c, a.Target())
 		}
 		return programPath() + " " + withTarget(a, c)

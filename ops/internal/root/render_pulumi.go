@@ -24,7 +24,7 @@ func RenderForPulumi(text string, t hint.Target) string {
 		text = forgetAndUpdate.ReplaceAllLiteralString(text, pulumiCommand("up", t)+" --replace "+remote.Quote("**:Kafka::"+t.Resource+"/kafka"))
 	}
 	return hint.Render(slowFlag.ReplaceAllString(adminapi.Humanize(text), ""), func(c hint.Command) string {
-		// Only ops repair ignores edits, but it refuses a stack file that a custom program extends.
+		// Only ops repair ignores edits, but it cannot update a custom program that has no Cluster resource.
 		if line := pulumiCommand(c, t); line != "" && (c.Words()[0] != "repair" || t.Resource == "" && a.HasOwnProgram()) {
 			return line
 		}
@@ -60,7 +60,7 @@ var pulumiEquivalents = map[string]struct {
 // pulumiCommand returns the command line of the Pulumi CLI that has the effect of c, or "" if c has no equivalent.
 func pulumiCommand(c hint.Command, t hint.Target) string {
 	words, stack := cutFlag(c.Words(), "--stack")
-	if stack != "" && stack != t.Stack {
+	if c.IsDirectRepair() || stack != "" && stack != t.Stack {
 		return ""
 	}
 	var variables string

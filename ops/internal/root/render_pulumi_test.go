@@ -1,10 +1,25 @@
 package root
 
 import (
+	"os"
+	"path/filepath"
 	"testing"
 
 	"weir/provision/message/hint"
 )
+
+func TestRenderForPulumi_CustomProgramKeepsDirectRepair(t *testing.T) {
+	root := t.TempDir()
+	t.Setenv("WEIR_ROOT", root)
+	if err := os.WriteFile(filepath.Join(root, "Pulumi.yaml"), []byte("name: shop\nruntime: yaml\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for text, want := range map[string]string{"`ops repair`": "pulumi up --stack dev --refresh", hint.DirectRepair: programPath() + " repair --stack dev"} {
+		if got := RenderForPulumi(text, hint.Target{Stack: "dev"}); got != want {
+			t.Errorf("%s: got %q, want %q", text, got, want)
+		}
+	}
+}
 
 func TestRenderForPulumi(t *testing.T) {
 	t.Setenv("WEIR_ROOT", t.TempDir())

@@ -153,7 +153,7 @@ func (a commands) electUnclean(ctx context.Context, s *opsconn.Session, admin *c
 	}
 	return a.Change(ctx, k, "elect out-of-sync leaders for "+phrase.Count(len(elect), "partition")+" and lose the records missing from those replicas", func() error {
 		// The election may reorder the replicas, which Kafka rejects while a killed drain has left one of their brokers cordoned.
-		if err := a.cleanUpReassignment(ctx, s); err != nil {
+		if err := a.CleanUpReassignment(ctx, s); err != nil {
 			a.Console.Warn("cannot clean up after an earlier reassignment: " + err.Error())
 		}
 		if err := a.electWithoutLostBrokers(ctx, admin, view, elect); err != nil {

@@ -139,17 +139,3 @@ func (a commands) showWarnings(d reassign.Document) {
 		a.Console.Warn(warning)
 	}
 }
-
-// cleanUpReassignment removes the throttles and cordons of a killed run, unless replicas are moving.
-func (a commands) cleanUpReassignment(ctx context.Context, s *opsconn.Session) error {
-	if a.MoveRecord(ctx, s).Empty() {
-		return nil
-	}
-	run := reassign.Run{Session: a.ForMoves(s), OnResult: a.Println, OnProgress: a.Console.Progress, Warn: a.Console.Warn}
-	log, left, err := reassign.OpenLog(ctx, run.Session, a.Console.Note)
-	if err != nil {
-		return err
-	}
-	run.Log = log
-	return errors.Join(run.ResumeIfIdle(ctx, left), log.Close())
-}

@@ -49,6 +49,8 @@ It changes nothing if a file or secret that the applied configuration refers to 
 later update is unfinished, it only resynchronizes ZooKeeper.
 
 For a Cluster resource, it runs your program with the Pulumi CLI, and updates only that cluster.
+For any other program of your own, it rebuilds replicas, resynchronizes ZooKeeper and removes leftover
+settings and throttles. It leaves the other repairs to pulumi up --refresh.
 
 With --certificates, it only renews the certificates that are due, and restarts the running services
 that have to load them. It skips a component that also needs another repair, and exits with code 10.`,
@@ -83,7 +85,18 @@ func (a commands) repair(ctx context.Context, f repairFlags) error {
 	}
 	defer os.RemoveAll(dir)
 	r := &repairRun{run: &run{commands: a, progress: a.Console.NewProgress(), confirmed: f.Yes, verified: !f.skipVerify}, flags: f}
-	if err := r.openApplied(ctx, dir, &drive.Repair{CertificatesOnly: f.certificates, OnBlocked: func(reason string) { r.blocked.Store(reason, nil) }}); err != nil {
+	p, err := r.Project()
+	if err != nil {
+		return err
+	}
+	s, err := r.Engine(p) // fetches a remote state, which shows the kind of cluster
+	if err != nil {
+		return err
+	}
+	if r.ManagedByProgram() && !r.SelectsClusterResource() {
+		return r.repairDirectly(ctx, s)
+	}
+	if err := r.openApplied(ctx, s, dir, &drive.Repair{CertificatesOnly: f.certificates, OnBlocked: func(reason string) { r.blocked.Store(reason, nil) }}); err != nil {
 		return err
 	}
 	if f.DryRun {
@@ -93,7 +106,7 @@ func (a commands) repair(ctx context.Context, f repairFlags) error {
 	r.stack.FollowUp, r.progress.FollowUp = event.ThisUp, event.ThisUp
 	return a.LogEngineRun(ctx, r.stack.Stack, func(logged *drive.Stack) error {
 		r.stack = r.stack.Using(logged)
-		err := runSteps(ctx, r.review, r.resyncBefore, r.refuseUnfinished, r.restore, r.resyncAfter, r.clearLeftovers, r.rebuildReplicas, r.offerTopicRevert, r.warnDeferred, r.checkRenewed, r.checkReverted, r.verify, r.checkComplete, r.checkTopicsCompared)
+		err := runSteps(ctx, r.review, r.resyncBefore, r.refuseUnfinished, r.restore, r.resyncAfter, r.clearLeftovers, r.rebuildReplicas, r.offerTopicRevert, r.reportUnchanged, r.warnDeferred, r.checkRenewed, r.checkReverted, r.verify, r.checkComplete, r.checkTopicsCompared)
 		if errors.Is(err, drive.ErrOutdated) {
 			return hint.Wrap(err, "run the command again")
 		}
@@ -104,6 +117,14 @@ func (a commands) repair(ctx context.Context, f repairFlags) error {
 // restore runs the steps of ops up that plan and apply a change.
 func (r *repairRun) restore(ctx context.Context) error {
 	return runSteps(ctx, r.planRepair, r.refuseUnfinished, r.refuseEdits, r.warnOfReverts, r.noteLeftovers, r.confirmPlan, r.change, r.updateDescription, r.report)
+}
+
+// reportUnchanged prints the summary if no update has changed anything.
+func (r *repairRun) reportUnchanged(context.Context) error {
+	if !r.summarized {
+		r.summarize()
+	}
+	return nil
 }
 
 func (r *repairRun) review(ctx context.Context) error {
@@ -144,7 +165,7 @@ func (r *repairRun) refuseUnfinished(ctx context.Context) error {
 		return drive.ErrOutdated
 	case r.LastUnfinished() == "down":
 		return hint.Wrap(errors.New("no changes were made: the removal of the stack is unfinished"), "to restore the cluster, run `ops up`; to continue the removal, run `ops down`")
-	case r.resynced && (partly || r.LastUnfinished() == "up"):
+	case r.repairedDirectly && (partly || r.LastUnfinished() == "up"):
 		return hint.Wrap(errors.New("only ZooKeeper was repaired, because a later update is unfinished"), "finish it with `ops up`")
 	case partly, r.LastUnfinished() == "up":
 		return errUnfinishedUpdate

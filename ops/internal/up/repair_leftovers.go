@@ -16,10 +16,17 @@ func (r *repairRun) noteLeftovers(ctx context.Context) error {
 		return err
 	}
 	defer s.Close()
-	if left := r.MoveRecord(ctx, s); len(left.Throttles) > 0 {
+	r.noteThrottles(ctx, s)
+	return nil
+}
+
+// noteThrottles reports whether an earlier reassignment has left throttles or cordons.
+func (r *repairRun) noteThrottles(ctx context.Context, s *opsconn.Session) bool {
+	left := r.MoveRecord(ctx, s)
+	if len(left.Throttles) > 0 {
 		r.Console.Note("unless replicas are still moving, the repair removes " + left.Leftovers())
 	}
-	return nil
+	return len(left.Throttles) > 0
 }
 
 // clearLeftovers also covers the brokers that were restarted without weir. It precedes the comparison of the topics' settings,

@@ -25,7 +25,7 @@ func (r *repairRun) resyncMembers(ctx context.Context) (refusal, err error) {
 		return nil, nil
 	}
 	return machines.ResyncMembers(ctx, r.App, s, r.flags.Consent, func(done zookeeper.Resync) {
-		r.resynced = true
+		r.repairedDirectly = true
 		fmt.Fprintf(r.Console.Out, "zookeeper on %s: replaced its data; any old files are in %s\n", done.Member.Member.Machine, done.Aside())
 	})
 }

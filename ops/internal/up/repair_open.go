@@ -11,15 +11,7 @@ import (
 )
 
 // openApplied opens the stack with the configuration of the last successful update. It may write a file in dir.
-func (r *repairRun) openApplied(ctx context.Context, dir string, repair *drive.Repair) error {
-	p, err := r.Project()
-	if err != nil {
-		return err
-	}
-	s, err := r.Engine(p) // fetches a remote state, which shows the kind of cluster
-	if err != nil {
-		return err
-	}
+func (r *repairRun) openApplied(ctx context.Context, s *drive.Stack, dir string, repair *drive.Repair) (err error) {
 	if r.SelectsClusterResource() {
 		err = r.openClusterResource(ctx, s, repair)
 	} else if r.applied, err = r.UseApplied(ctx, s, dir); err == nil {

@@ -51,8 +51,8 @@ type run struct {
 	clusterErr error
 	// waiting lists the machines whose changes were deferred.
 	waiting []state.Waiting
-	// resynced is true once the data of a ZooKeeper member has been replaced.
-	resynced bool
+	// repairedDirectly is true once a repair has changed the cluster outside its update, and summarized once the summary is printed.
+	repairedDirectly, summarized bool
 }
 
 // up brings the cluster to the state declared in its stack file.
@@ -289,13 +289,20 @@ func (r *run) recordIsStale(ctx context.Context) bool {
 	return !r.stack.HasRecord() || r.stack.State().Output(stack.ListOutput) == nil || len(edits) > 0 || partly
 }
 
-// report prints a summary of the changes.
-func (r *run) report(context.Context) error {
+func (r *run) summarize() {
 	summary := ui.Summary(r.changes, r.progress.Elapsed())
-	if r.resynced && !r.changes.Any() {
+	if r.repairedDirectly && !r.changes.Any() {
 		summary = "no other changes"
 	}
 	fmt.Fprintf(r.Console.Out, "stack %s: %s\n", r.stack.Name, summary)
+	r.summarized = true
+}
+
+// report prints a summary of the changes. A repair does not know yet that there are none, because other steps follow its update.
+func (r *run) report(context.Context) error {
+	if r.changes.Any() || r.stack.Options.Repair == nil {
+		r.summarize()
+	}
 	if !r.ofProgram() {
 		r.noteEdited(r.stack)
 	}
@@ -350,7 +357,7 @@ func (r *run) verify(ctx context.Context) error {
 	if err := r.KeepClusterID(ctx, r.cluster); err != nil {
 		r.Console.Warn(err.Error())
 	}
-	return r.checkUp(ctx, r.stack, r.cluster, r.verified, (r.changes.Any() || r.resynced || r.planned.Rebalance != nil) && len(r.planned.Away) == 0)
+	return r.checkUp(ctx, r.stack, r.cluster, r.verified, (r.changes.Any() || r.repairedDirectly || r.planned.Rebalance != nil) && len(r.planned.Away) == 0)
 }
 
 // checkComplete returns an error if any machine was unreachable or has deferred changes.
@@ -390,7 +397,7 @@ func (a commands) checkUp(ctx context.Context, s *app.OpenedStack, cluster inven
 			wait = inspect.SettleTimeout(cluster)
 		}
 		var err error
-		if found, err = inspect.VerifySettled(ctx, a.App, cluster, wait); err != nil {
+		if found, err = inspect.VerifySettled(ctx, a.App, cluster, wait, report.Up, report.Repair, hint.DirectRepair); err != nil {
 			return err
 		}
 	}

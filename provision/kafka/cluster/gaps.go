@@ -80,7 +80,7 @@ func (all Gaps) Refusal(action string) error {
 	if len(all) == 0 {
 		return nil
 	}
-	return backoff.Permanent(hint.Wrap(fmt.Errorf("cannot %s, because %w: %s", action, ErrGap, all), "rebuild the replica with `ops repair` (%s)", GapManual))
+	return backoff.Permanent(hint.Wrap(fmt.Errorf("cannot %s, because %w: %s", action, ErrGap, all), "rebuild the replica with "+hint.DirectRepair+" (%s)", GapManual))
 }
 
 // FindGaps compares the in-sync followers of the partitions with their leaders. It omits the replicas that are not on one of the brokers, whose

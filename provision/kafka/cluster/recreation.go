@@ -26,7 +26,7 @@ func (a *Admin) createClean(ctx context.Context, topic string, config map[string
 		return err
 	}
 	if err := complete(ctx, func(ctx context.Context) error { return a.clearCreated(ctx, topic, config, found) }); err != nil {
-		return hint.Wrap(fmt.Errorf("topic %s was created, but may have the settings of a deleted topic: %w", topic, err), "run `ops repair` (%s)", LeftoverManual)
+		return hint.Wrap(fmt.Errorf("topic %s was created, but may have the settings of a deleted topic: %w", topic, err), "run "+hint.DirectRepair+" (%s)", LeftoverManual)
 	}
 	return nil
 }

@@ -26,8 +26,20 @@ func (c Command) Topics() string {
 	return topics
 }
 
-// Words splits the command at every space, without the topics of [ForTopics]. It returns at least one word.
+// DirectRepair marks an ops repair that no update can replace, such as the rebuild of a damaged replica. Such steps need only the
+// inventory, so they work for every Pulumi program. For some programs, an unmarked ops repair is printed as pulumi up.
+const DirectRepair = commandStart + directRepair + "`"
+
+const directRepair = "repair # direct"
+
+// IsDirectRepair reports whether the command is [DirectRepair].
+func (c Command) IsDirectRepair() bool { return c == directRepair }
+
+// Words splits the command at every space, without the comments of [ForTopics] and [DirectRepair]. It returns at least one word.
 func (c Command) Words() []string {
+	if c.IsDirectRepair() {
+		return []string{"repair"}
+	}
 	return strings.Split(strings.TrimSuffix(string(c), topicsComment+c.Topics()), " ")
 }
 

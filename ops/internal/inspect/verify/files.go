@@ -21,6 +21,7 @@ import (
 	"weir/provision/kafka/procedure/restartgate"
 	"weir/provision/machine"
 	"weir/provision/machine/mount"
+	"weir/provision/message/hint"
 	"weir/provision/remote"
 	"weir/provision/remote/parallel"
 )
@@ -94,7 +95,7 @@ func (r fileRepairs) next(n opsconn.Node, d storage.DamagedFile) string {
 	case d.NeedsRebuild() && r.replicated(n.ID, d.Log()) && r.manual:
 		return setAside
 	case d.NeedsRebuild() && r.replicated(n.ID, d.Log()):
-		return report.Repair + " before the broker restarts (" + storage.DamageManual + ")"
+		return hint.DirectRepair + " before the broker restarts (" + storage.DamageManual + ")"
 	case d.Kind == storage.NoMetadataLog && r.spares(n.ID):
 		return run("systemctl stop "+remote.Quote(n.Disk.Unit)) + ", then run " + report.Repair
 	case d.OfMetadata() && r.spares(n.ID):

@@ -8,6 +8,7 @@ import (
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/message/hint"
 )
 
 // checkGaps fails if an in-sync replica is missing records that its leader has, and warns if that may be legitimate.
@@ -24,7 +25,7 @@ func checkGaps(ctx context.Context, c *checker, r *recorder) {
 		if own := gaps.Certain().With(func(g cluster.Gap) bool { return g.Broker == b.ID }); len(own) > 0 {
 			r.fail(report.Finding{
 				Machine: b.Machine, Found: own.String(), Expected: "every unexpired record on every in-sync replica",
-				Next: report.Repair + " before Kafka elects that replica (" + cluster.GapManual + ")", Cause: true, Persistent: true,
+				Next: hint.DirectRepair + " before Kafka elects that replica (" + cluster.GapManual + ")", Cause: true, Persistent: true,
 			})
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/machine"
+	"weir/provision/message/hint"
 	"weir/provision/message/phrase"
 )
 
@@ -44,10 +45,10 @@ func checkLeftovers(ctx context.Context, c *checker, r *recorder, k *status.Kafk
 	risk := "a broker that restarts without weir may apply a deleted topic's " + phrase.List(latent)
 	if demoted := k.InMaintenance(); len(demoted) > 0 { // a pass tells the operator that the machine may be switched off
 		r.fail(report.Finding{
-			Machine: k.Machine(demoted[0].Broker), Found: risk, Expected: "no such setting during a maintenance", Next: report.Repair, Cause: true, Persistent: true, Tolerated: true,
+			Machine: k.Machine(demoted[0].Broker), Found: risk, Expected: "no such setting during a maintenance", Next: hint.DirectRepair, Cause: true, Persistent: true, Tolerated: true,
 		})
 	} else {
-		r.warn(risk + "; to prevent that, run " + report.Repair)
+		r.warn(risk + "; to prevent that, run " + hint.DirectRepair)
 	}
 }
 
@@ -81,7 +82,7 @@ func evalLeftovers(c *checker, all []cluster.Leftover) (f []report.Finding) {
 		}
 		machines := machinesOf(c.cluster, l.Brokers)
 		f = append(f, report.Finding{
-			Topic: l.Topic, Machine: machines, Cause: true, Persistent: true, Next: report.Repair,
+			Topic: l.Topic, Machine: machines, Cause: true, Persistent: true, Next: hint.DirectRepair,
 			Found:    fmt.Sprintf("topic %s has %s=%s from a deleted topic on %s", machine.Printable(l.Topic), l.Key, status.Sanitize(l.Value), machines),
 			Expected: fmt.Sprintf("the broker default, %s, on every broker", status.Sanitize(l.Inherited)),
 		})

@@ -67,7 +67,7 @@ func (l Leftovers) BeforeStart(ctx context.Context) error {
 		return err
 	}
 	l.Warn(fmt.Sprintf("the settings of deleted topics cannot be cleared until the brokers have started, so retention and compaction are postponed by %.0f minutes; "+
-		"if this command does not succeed, run `ops repair` within that time", leftover.HoldTime.Minutes()))
+		"if this command does not succeed, run "+hint.DirectRepair+" within that time", leftover.HoldTime.Minutes()))
 	return parallel.Each(l.Machines, func(m leftover.Machine) error {
 		if !m.Required {
 			return nil
@@ -185,7 +185,7 @@ func (l Leftovers) clear(ctx context.Context, v cluster.View) (kept []keptSettin
 		l.Warn(remote.Plain(fmt.Sprintf("%v; if `ops topic list` shows them and they are empty, delete them (%s)", err, cluster.LeftoverManual)))
 	}
 	for _, reason := range refused {
-		kept = append(kept, keptSetting{reason: fmt.Sprintf("a deleted topic's settings remain: %v; run `ops repair` after the topic is created again", reason)})
+		kept = append(kept, keptSetting{reason: fmt.Sprintf("a deleted topic's settings remain: %v; run "+hint.DirectRepair+" after the topic is created again", reason)})
 	}
 	return kept, err
 }
@@ -218,7 +218,7 @@ func (l Leftovers) clearTopic(ctx context.Context, v cluster.View, topic string,
 func (l Leftovers) keepIfNeeded(ctx context.Context, partitions []cluster.Partition, one cluster.Leftover, others []cluster.Leftover) (*keptSetting, error) {
 	keeps := fmt.Sprintf("topic %s keeps %s=%s from a deleted topic", one.Topic, one.Key, one.Value)
 	if one.Key == kafka.MinISRKey && slices.ContainsFunc(partitions, func(p cluster.Partition) bool { return len(p.ELR)+len(p.LastKnownELR) > 0 }) {
-		return &keptSetting{keeps + ", because a change would discard its eligible leader replicas; run `ops repair` once all replicas are in sync", true}, nil
+		return &keptSetting{keeps + ", because a change would discard its eligible leader replicas; run " + hint.DirectRepair + " once all replicas are in sync", true}, nil
 	}
 	// A leader that is down may have applied the leftover before it stopped.
 	leaderless := slices.ContainsFunc(partitions, func(p cluster.Partition) bool {
@@ -238,7 +238,7 @@ func (l Leftovers) keepIfNeeded(ctx context.Context, partitions []cluster.Partit
 	case err != nil || loss == "":
 		return nil, err
 	case leaderless:
-		return &keptSetting{keeps + " until all its partitions have leaders; then run `ops repair`", true}, nil
+		return &keptSetting{keeps + " until all its partitions have leaders; then run " + hint.DirectRepair, true}, nil
 	}
 	keeps += ", because its removal " + loss
 	if harm, err := l.loss(ctx, one.Topic, without, with); err != nil || harm != "" {

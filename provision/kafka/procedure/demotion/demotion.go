@@ -24,6 +24,7 @@ import (
 	"weir/provision/fleet/rollout"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/message/hint"
 	"weir/provision/remote/timeout"
 )
 
@@ -254,7 +255,7 @@ func (plan Plan) withhold(gaps cluster.Gaps) Plan {
 	plan.Changes = slices.DeleteFunc(plan.Changes, func(c Change) bool {
 		lacks := gaps.Has(c.Partition, c.Order[0])
 		if lacks {
-			plan.Blocked = append(plan.Blocked, Blocked{c.Partition.String(), fmt.Sprintf("broker %d is missing records; rebuild its replicas with `ops repair`", c.Order[0])})
+			plan.Blocked = append(plan.Blocked, Blocked{c.Partition.String(), fmt.Sprintf("broker %d is missing records; rebuild its replicas with "+hint.DirectRepair, c.Order[0])})
 		}
 		return lacks
 	})

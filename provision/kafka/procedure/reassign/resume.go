@@ -109,7 +109,7 @@ func (r Run) ResumeIfIdle(ctx context.Context, record Record) error {
 	case len(active) == 0:
 		return r.Resume(ctx, record, nil)
 	case len(record.Throttles) > 0:
-		r.OnResult("replicas are still moving; once they have arrived, `ops repair` removes " + record.Leftovers())
+		r.OnResult("replicas are still moving; once they have arrived, " + hint.DirectRepair + " removes " + record.Leftovers())
 	}
 	return nil
 }

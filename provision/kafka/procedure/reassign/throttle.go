@@ -120,7 +120,7 @@ func (r Run) release(ctx context.Context, all []Throttle) error {
 		} // otherwise the broker has left the cluster
 	}
 	for _, group := range throttle.Groups(deferred) {
-		r.OnResult(fmt.Sprintf("broker %d is down, so its throttle or cordon cannot be removed; once the broker is back online, run `ops repair`", group[0].Broker))
+		r.OnResult(fmt.Sprintf("broker %d is down, so its throttle or cordon cannot be removed; once the broker is back online, run "+hint.DirectRepair, group[0].Broker))
 	}
 	left, err := throttle.Remove(ctx, r.Session, reachable)
 	return errors.Join(err, r.Log.hold(all, append(left, deferred...)))

@@ -39,6 +39,6 @@ func (r *run) clearLeftovers(ctx context.Context) error {
 
 func (r *run) warnOfLeftovers(ctx context.Context, err error) {
 	if cause, _ := hint.Split(fmt.Sprint(err)); err != nil && ctx.Err() == nil {
-		r.Warn(fmt.Sprintf("a recreated topic may have the settings of a deleted one: %s\n%s", cause, hint.Line("run `ops repair` after the recovery")))
+		r.Warn(fmt.Sprintf("a recreated topic may have the settings of a deleted one: %s\n%s", cause, hint.Line("run "+hint.DirectRepair+" after the recovery")))
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"weir/provision/inventory"
+	"weir/provision/message/hint"
 	"weir/provision/remote"
 )
 
@@ -16,12 +17,12 @@ const (
 	// RevertTopics is for a manual change of a topic, which Repair keeps.
 	RevertTopics = "`ops repair --revert-topics`"
 	// Resync is for ZooKeeper's data, which Repair also restores while an update is unfinished.
-	Resync = Repair + " before any ZooKeeper member restarts"
+	Resync = hint.DirectRepair + " before any ZooKeeper member restarts"
 )
 
 // DuringUpdate adapts a next step to a stack whose last update has not finished, and that therefore cannot be repaired.
 func DuringUpdate(next string) string {
-	return strings.NewReplacer(Resync, Resync, Repair, Up, RevertTopics, Up, "`ops repair --certificates`", Up).Replace(next)
+	return strings.NewReplacer(Resync, Resync, Repair, Up, hint.DirectRepair, Up, RevertTopics, Up, "`ops repair --certificates`", Up).Replace(next)
 }
 
 // SSHTo returns the command line that an operator would type to run command on a machine as root. If command is

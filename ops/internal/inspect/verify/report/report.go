@@ -190,11 +190,11 @@ func (r Report) Reasons() string {
 	return strings.Join(all, ", ")
 }
 
-// AfterUp returns a copy of the report for the end of an update or a repair. A finding that only suggests one of them has
-// just survived it, so it suggests a diagnosis instead.
-func (r Report) AfterUp() Report {
+// After returns a copy of the report for the end of a run that did the work of the given next steps. A finding that only
+// suggests one of them has just survived it, so it suggests a diagnosis instead.
+func (r Report) After(done ...string) Report {
 	return r.withNext(func(next string) string {
-		if next == Up || next == Repair {
+		if slices.Contains(done, next) {
 			return "this run did not repair it; to find the cause, run `ops doctor` and `ops logs`"
 		}
 		return next

@@ -36,10 +36,10 @@ func TestWith_UnreachableRerunKeepsResult(t *testing.T) {
 	}
 }
 
-func TestAfterUp_ReplacesCircularHint(t *testing.T) {
+func TestAfter_ReplacesCircularHint(t *testing.T) {
 	const withStep = "mount the disk; then run `ops up`"
 	before := Report{Checks: []Result{{Findings: []Finding{{Next: "`ops up`"}, {Next: withStep}}}}}
-	got := before.AfterUp().Checks[0].Findings
+	got := before.After(Up, Repair).Checks[0].Findings
 	if strings.Contains(got[0].Next, "ops up") || got[1].Next != withStep || before.Checks[0].Findings[0].Next != "`ops up`" {
 		t.Errorf("got %+v from %+v; want only the first suggestion replaced, in a copy", got, before.Checks[0].Findings)
 	}
