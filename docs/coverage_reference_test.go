@@ -39,7 +39,7 @@ var coverage = []struct{ feature, tests string }{
 	{"Random sequences of commands, compared with the acknowledged records", "TestRandom, TestDays_KRaft_Soak, TestDays_ZooKeeper_Soak, TestDays_Pulumi_Soak"},
 	{"The preview matches the update", "TestRandom, Preview_MatchesUp"},
 	{"The counts of expiring records, and harmful settings", "TestExpiry_Soak, TestHarmfulSettings_Soak, TestSettings_DeadAdvertisedAddress_Soak"},
-	{"Drift and `ops repair`", smoke + "/alert and repair, Drift_ReportedAndRepairedWithMinimalRestarts, TestRepair_Soak"},
+	{"Drift and `ops repair`", smoke + "/alert and repair, Drift_ReportedAndRepairedWithMinimalRestarts, TestRepair_Soak, TestManual_GoExampleRuns_Soak, TestProgram_LowLevelRepair_Soak"},
 	{"Faults in `ops status`, `doctor` and `verify`", "Verify_ReportsFaults, TestHealth_CommandsAgree_Soak, TestDamage_UnfinishedSetup_Soak"},
 	{"Damaged replicas and controllers, and harmful dynamic settings", "TestDamage_CombinedNodes_Soak, TestDamage_DedicatedControllers_Soak, TestDamage_ZooKeeper_Soak"},
 	{"Deleted, truncated and inaccessible files, and crash loops", "TestDamage_Files_Soak, TestDamage_DefaultStackFiles_Soak, TestDamage_Crashes_Soak"},
@@ -79,7 +79,7 @@ var coverage = []struct{ feature, tests string }{
 	{"Containers without a route to their addresses", "NoRoute_CopyEnforcesACLs, NoRoute_ExamplesNeedTheirACL, NoRoute_StackSurvivesRestarts"},
 	{"TypeScript and Python programs, topics with a client's credentials, and `pulumi import`", "Examples_PlatformAndApplication"},
 	{"Renames, previews and consents with the Pulumi CLI", "Program_KeepsDeclaredObjects, Program_PreviewNamesLosses, Program_HintsWorkAfterFaults, Program_ConfirmsIrreversibleSteps, TestProgram_KeepsOtherComponents_Soak, TestProgram_UpgradesFromRelease_Soak"},
-	{"`Cluster` resources in Go and YAML", "Component_GoExampleSurvivesReplacedMachine, TestComponent_YAMLExample_Soak"},
+	{"`Cluster` resources in Go and YAML", "Component_GoExampleSurvivesReplacedMachine, TestComponent_YAMLExample_Soak, TestManual_YAMLSnippetsPreview_Soak"},
 	{"Replica moves and verification with the Pulumi CLI", "TestProgram_Lifecycle_Soak, TestProgram_Verification_Soak"},
 	{"State in S3, with a mock server", "TestSharedStateInS3_Soak"},
 }

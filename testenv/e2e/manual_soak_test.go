@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"sync"
 	"testing"
 
@@ -19,16 +18,17 @@ func TestManual_GoExampleRuns_Soak(t *testing.T) {
 	s := inProject(t, stack, map[string]string{
 		"main.go":                   fromManual(t, "pulumi.md", "go"),
 		"Pulumi.yaml":               "name: ours\nruntime: go\nplugins: {providers: [{name: weir, path: /usr/lib/weir}]}\n",
-		"Pulumi." + stack + ".yaml": strings.ReplaceAll(pulumiCLIConfig, "172.30.80", "172.30.91"),
+		"Pulumi." + stack + ".yaml": repairedStackFile(),
 	})
 	s.must(t, 0, "go mod init ours && go mod edit -require weir@v0.0.0 -replace weir="+repositoryOf(t)+" && go mod tidy")
 	s.must(t, 0, "pulumi stack init "+stack)
 	wantAll(t, s.must(t, 0, "pulumi up --yes").stdout, "team", "orders")
-	wantAll(t, s.p.mustOps(t, 0, "status", "--stack", stack).stdout, "typed-1")
+	wantAll(t, s.p.mustOps(t, 0, "status", "--stack", stack).stdout, "k-1")
 	for _, command := range []string{"preview", "up", "down"} {
 		refused := s.p.mustOps(t, 1, command, "--stack", stack)
 		wantAll(t, refused.stderr, "items from another Pulumi program", "output team", "no changes were made")
 	}
+	wantRepairable(t, s)
 	s.must(t, 0, "pulumi up --yes --expect-no-changes")
 	s.must(t, 0, "pulumi destroy --yes")
 }
