@@ -191,11 +191,16 @@ func (c *filesCluster) attempt(t *testing.T, args ...string) result {
 	return r
 }
 
-// roll restarts the active controller, because the damaged node must survive an election, and then that node.
+// roll restarts the active controller, because the damaged node must survive an election, and then that node. If they are
+// the same, another node goes first, so that the damaged one has to handle a change of leaders.
 func (c *filesCluster) roll(t *testing.T, node int) {
 	const show = "systemctl show --property=MainPID weir-kafka"
 	process := on(t, c.machine(node), show)
-	for _, n := range slices.Compact([]int{c.activeController(t), node}) {
+	first := c.activeController(t)
+	if first == node {
+		first = node%3 + 1
+	}
+	for _, n := range []int{first, node} {
 		if on(t, c.machine(node), show) != process {
 			t.Fatal("ops verify passed, but the node crashed while another one restarted")
 		}

@@ -56,13 +56,15 @@ func phasesToKRaft() []phase {
 	}
 }
 
-// killInPhase starts the migration and kills the run when it reaches phase p.
+// killInPhase starts the migration and kills the run when it reaches phase p. The kill can leave a broker stopped, but
+// ZooKeeper's files and data must pass their checks in every phase.
 func (m migratingCluster) killInPhase(t *testing.T, p phase) {
 	t.Helper()
 	m.declare(t, "kraft")
 	if err := killUpWhen(t, m.project, migrateStack, p.when); err != nil {
 		t.Fatalf("%s: %v", p.name, err)
 	}
+	t.Logf("%s:\n%s", p.name, m.mustOps(t, 0, "verify", "--only", "zookeeper", "--stack", migrateStack).all())
 }
 
 // A run is killed while the controllers start, and rolled back. A complete migration is rolled back too. Then a run is killed in
@@ -75,6 +77,7 @@ func TestMigration_RollsBackAndResumesFromAnyPhase_Soak(t *testing.T) {
 	wantAll(t, m.up(t, "--no-verify"), "no changes, checked in")
 
 	m.migrate(t)
+	m.mustOps(t, 0, "verify", "--stack", migrateStack)
 	m.testDynamicSetting(t, "kraft")
 	m.mustOps(t, 0, "migrate", "rollback", "--stack", migrateStack, "--yes")
 	wantAll(t, m.mustOps(t, 0, "migrate", "--stack", migrateStack).stdout, "  ZooKeeper\n")
