@@ -51,6 +51,20 @@ machines:
   allow: [weir/testenv/golden, weir/testenv/child]
   deny:
     weir/testenv: only the Machine resource and infra/internal/containers may manage containers
+provider-adapters:
+  files: ["**/infra/provider/internal/{adapter,recorder,siblings}/*.go"]
+  listMode: lax
+  allow: [weir/infra/provider/internal/recorder]
+  deny:
+    weir/infra/provider: the adapters know neither the state of an update nor any resource
+    weir/provision/component: the adapters know no resource type
+provider-update:
+  files: ["**/infra/provider/internal/update/*.go"]
+  listMode: lax
+  allow: [weir/infra/provider/internal/adapter, weir/infra/provider/internal/recorder, weir/infra/provider/internal/siblings]
+  deny:
+    weir/infra/provider: the state of an update knows no resource; add a field to update.Rules instead
+    weir/provision/component/catalog: the state of an update knows no resource type
 facade:
   files: ["**/infra/internal/**", "!$test"]
   listMode: lax

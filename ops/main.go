@@ -27,7 +27,8 @@ func main() {
 	switch filepath.Base(os.Args[0]) {
 	case programs.Provider:
 		debug.SetGCPercent(400) // the provider is short-lived and has a small live heap
-		if err := provider.Run(context.Background(), root.RenderForPulumi, inspect.VerifyForPulumi, traffic.Measure); err != nil {
+		cli := provider.CLI{Render: root.RenderForPulumi, Verify: inspect.VerifyForPulumi}
+		if err := provider.Run(context.Background(), cli, traffic.Measure); err != nil {
 			fmt.Fprintln(os.Stderr, programs.Provider+":", err)
 			os.Exit(1)
 		}

@@ -2,11 +2,19 @@ package provider
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
+	p "github.com/pulumi/pulumi-go-provider"
+	"github.com/pulumi/pulumi/sdk/v3/go/common/resource"
+	"github.com/pulumi/pulumi/sdk/v3/go/property"
+
+	"weir/infra/provider/internal/adapter"
 	"weir/infra/provider/internal/lifecycle"
 	"weir/infra/provider/internal/recorder"
+	"weir/infra/provider/internal/update"
 	"weir/provision/kafka/client/adminpool"
+	"weir/provision/message/hint"
 )
 
 // BrokerRef holds a broker's client address, and the SSH connection to tunnel through if that address is not
@@ -42,9 +50,45 @@ func redactBrokers(a recorder.Recorder, brokers []BrokerRef) {
 // explainNewBrokers tells a user of the Pulumi CLI, once, why a change of the brokers updates every topic and user. Hiding that
 // diff would leave the old addresses in the state, which is all that a refresh or a deletion receives.
 func (e *Env) explainNewBrokers(ctx context.Context, stored, declared []BrokerRef) {
-	if recorder.UnderCLI(ctx) && !slices.EqualFunc(stored, declared, func(a, b BrokerRef) bool { return a.Address == b.Address }) {
-		e.update.brokersExplained.Do(func() {
+	if e.Driver == PulumiCLI && !slices.EqualFunc(stored, declared, func(a, b BrokerRef) bool { return a.Address == b.Address }) {
+		e.update.BrokersExplained.Do(func() {
 			recorder.Note(ctx, "the diff ~brokers of topics and users only stores the new addresses in Pulumi's state")
 		})
 	}
+}
+
+// clusterID queries the brokers of a topic or a user, unless its state records the id. The id is empty before Kafka 0.10.1.
+func (e *Env) clusterID(ctx context.Context, properties property.Map) (string, error) {
+	if recorded := adapter.TextAt(properties, clusterIDKey); recorded != "" {
+		return recorded, nil
+	}
+	admin, err := adapter.Decode[TopicArgs](properties).admin(ctx, e)
+	if err != nil {
+		return "", err
+	}
+	ctx, cancel := adminpool.LimitDescribe(ctx)
+	defer cancel()
+	view, err := admin.View(ctx)
+	return view.ClusterID, err
+}
+
+// warnOfDuplicate warns if another resource declares the same topic or user.
+func (e *Env) warnOfDuplicate(ctx context.Context, req p.CheckRequest) {
+	if other := e.duplicateOf(req.Urn, req.Inputs); other != "" {
+		recorder.Warn(ctx, fmt.Sprintf("resource %s also declares %s, so each update can revert the other's changes\n%s",
+			other.Name(), adapter.TextAt(req.Inputs, "name"), hint.Line("remove one of the two resources from the program")))
+	}
+}
+
+// duplicateOf ignores unknown inputs, which could belong to another cluster.
+func (e *Env) duplicateOf(urn resource.URN, inputs property.Map) resource.URN {
+	if property.New(inputs).HasComputed() {
+		return ""
+	}
+	for other, its := range e.update.Declared.With(update.Identity{Kind: update.KindOf(urn), Name: adapter.TextAt(inputs, "name")}) {
+		if other != urn && (usesClient(urn, inputs) && usesClient(other, its) || update.Overlap(update.ByBroker(inputs), update.ByBroker(its))) {
+			return other
+		}
+	}
+	return ""
 }

@@ -9,6 +9,7 @@ import (
 
 	p "github.com/pulumi/pulumi-go-provider"
 
+	"weir/infra/provider/internal/adapter"
 	"weir/provision/kafka/client/appclient"
 	"weir/provision/kafka/client/clientconfig"
 	"weir/provision/message/hint"
@@ -67,7 +68,7 @@ func (c Config) load() (clientconfig.Config, error) {
 // other keys, because the default provider also receives the stack file's.
 func withConfig(provider p.Provider, env *Env) p.Provider {
 	provider.CheckConfig = func(_ context.Context, req p.CheckRequest) (p.CheckResponse, error) {
-		for _, key := range secretsOf[Config]() {
+		for _, key := range adapter.SecretsOf[Config]() {
 			if v, set := req.Inputs.GetOk(key); set {
 				req.Inputs = req.Inputs.Set(key, v.WithSecret(true))
 			}
@@ -77,7 +78,7 @@ func withConfig(provider p.Provider, env *Env) p.Provider {
 	provider.Configure = func(_ context.Context, req p.ConfigureRequest) error {
 		env.client.mu.Lock()
 		defer env.client.mu.Unlock()
-		env.client.config = decodeLeniently[Config](req.Args)
+		env.client.config = adapter.Decode[Config](req.Args)
 		return nil
 	}
 	return provider

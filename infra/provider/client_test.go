@@ -51,14 +51,14 @@ func TestCheckConfig_MarksSecrets(t *testing.T) {
 
 func TestImport_FailsWithoutReadingAnything(t *testing.T) {
 	server := serve(t)
-	for _, d := range descriptors() {
+	for kind := range registered(t, &Env{}).kinds {
 		want := "docs/adopt.md"
-		if d.kind == "Topic" {
+		if kind == "Topic" {
 			want = "bootstrapServers"
 		}
-		_, err := server.Read(p.ReadRequest{ID: "orders", Urn: resource.URN("urn:pulumi:dev::shop::weir:index:" + d.kind + "::orders")})
+		_, err := server.Read(p.ReadRequest{ID: "orders", Urn: resource.URN("urn:pulumi:dev::shop::weir:index:" + kind + "::orders")})
 		if !strings.Contains(fmt.Sprint(err), want) {
-			t.Errorf("%s: got %v, want an error with %q", d.kind, err, want)
+			t.Errorf("%s: got %v, want an error with %q", kind, err, want)
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
+	"weir/infra/provider/internal/adapter"
 	"weir/provision/kafka/kafkatest"
 	"weir/provision/remote/parallel"
 )
@@ -31,11 +32,11 @@ func TestConcurrencyLimit_ExemptsOnlyBatchedTopics(t *testing.T) {
 				run, interrupt := context.WithCancel(t.Context())
 				var running, refused atomic.Int32
 				finish := make(chan struct{})
-				provider := withConcurrencyLimit(run, p.Provider{Read: func(context.Context, p.ReadRequest) (p.ReadResponse, error) {
+				provider := adapter.WithConcurrencyLimit(run, p.Provider{Read: func(context.Context, p.ReadRequest) (p.ReadResponse, error) {
 					running.Add(1)
 					<-finish
 					return p.ReadResponse{}, nil
-				}}, limit)
+				}}, registered(t, &Env{}).kinds.traits, limit)
 				for range callers {
 					go func() {
 						if _, err := provider.Read(t.Context(), c.request); errors.Is(err, context.Canceled) {

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/pulumi/pulumi-go-provider/infer"
+
 	"weir/infra/internal/carry"
 	"weir/infra/provider/internal/lifecycle"
 	"weir/provision/connect"
@@ -36,6 +38,8 @@ func newConnect(env *Env) *Connect {
 		Guard: env.guardConnect,
 	}}
 }
+
+func (c *Connect) descriptor() descriptor { return installed(infer.Resource(c), "cluster") }
 
 // ConnectWorker is a machine that runs a Kafka Connect worker.
 type ConnectWorker struct {
@@ -154,7 +158,7 @@ func (c *ConnectArgs) DeletesData() bool { return true }
 func (e *Env) guardConnect(_ context.Context, c *ConnectArgs, previous []*ConnectArgs, departures departure.List) (lifecycle.Guarded, error) {
 	change, err := connect.ChangeTo(c.Spec(), specsOf(previous))
 	if change.ChangesLoginKeys && len(previous) > 0 {
-		e.workerLogins.Store(c.Cluster, strings.Join(c.Spec().LoginKeys(), ", "))
+		e.update.WorkerLogins.Store(c.Cluster, strings.Join(c.Spec().LoginKeys(), ", "))
 	}
 	leaving := departures.Leaving()
 	for _, name := range slices.Sorted(maps.Keys(leaving)) {

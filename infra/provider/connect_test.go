@@ -55,7 +55,7 @@ func TestConnect_AddedBrokerChangesNoWorker(t *testing.T) {
 
 // With custom listeners, a change from SSL to SASL_SSL changes none of the set's inputs.
 func TestConnectors_FollowWorkersLoginInSameRun(t *testing.T) {
-	env := &Env{Fleet: &fleet.Fleet{Pool: &remote.Pool{}}}
+	env := registered(t, &Env{Fleet: &fleet.Fleet{Pool: &remote.Pool{}}})
 	server := serveEnv(t.Context(), t, env)
 	inputs := connectorsInputs(object{"db": text("one")})
 	inputs["mirrors"] = list(property.New(object{"name": text("old"), "topics": list(text("orders")), "from": property.New(object{"bootstrap": text("10.0.0.5:9092")})}))
@@ -113,7 +113,7 @@ func TestConnectors_Check(t *testing.T) {
 }
 
 func TestGuardConnect_DescribesChange(t *testing.T) {
-	env := &Env{Fleet: &fleet.Fleet{Pool: &remote.Pool{}}}
+	env := registered(t, &Env{Fleet: &fleet.Fleet{Pool: &remote.Pool{}}})
 	now := ConnectArgs{Workers: []ConnectWorker{{Machine: "m1", Address: "127.0.0.1"}}, Authority: &Certificate{Certificate: "current"}}
 	guard := func(previous ...*ConnectArgs) *connect.Workers {
 		g, err := env.guardConnect(t.Context(), &now, previous, nil)

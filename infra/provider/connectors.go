@@ -16,6 +16,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
 	"weir/infra/internal/carry"
+	"weir/infra/provider/internal/adapter"
 	"weir/infra/provider/internal/lifecycle"
 	"weir/infra/provider/internal/recorder"
 	"weir/provision/connect/connector"
@@ -38,6 +39,10 @@ import (
 // Connectors is a set of Kafka Connect connectors and mirrors, with their secrets and ACLs. A worker validates all
 // of them before any is changed. Connectors that are not in the set are not changed.
 type Connectors struct{ env *Env }
+
+func (c Connectors) descriptor() descriptor {
+	return singleInstance(infer.Resource(&c), "cluster", "name")
+}
 
 // Connector is a Kafka Connect connector.
 type Connector struct {
@@ -190,7 +195,7 @@ func (c Connectors) Check(ctx context.Context, req infer.CheckRequest) (infer.Ch
 	inputs := req.NewInputs
 	for _, key := range []string{"connectors", "mirrors"} {
 		if list := inputs.Get(key); list.IsArray() {
-			inputs = inputs.Set(key, transform(key, list, func(at string, v property.Value) property.Value {
+			inputs = inputs.Set(key, adapter.Transform(key, list, func(at string, v property.Value) property.Value {
 				if at != key || !v.IsMap() {
 					return v
 				}
@@ -206,7 +211,7 @@ func (c Connectors) Check(ctx context.Context, req infer.CheckRequest) (infer.Ch
 	was, _ := lifecycle.DecodePrevious[ConnectorsArgs](req.OldInputs)
 	a.Secret = new(valueOr(was.Secret, rand.Text()))
 	// Mirrors refer to each setting of the workers' login, which no input reveals. The workers are updated before this check.
-	if keys, changed := c.env.workerLogins.Load(a.Cluster); changed && len(a.Mirrors) > 0 {
+	if keys, changed := c.env.update.WorkerLogins.Load(a.Cluster); changed && len(a.Mirrors) > 0 {
 		a.Pending = new(fmt.Sprintf("the workers' login now has these settings: %s", keys))
 	}
 	return infer.CheckResponse[ConnectorsArgs]{Inputs: a, Failures: lifecycle.CheckFailures(a.validate())}, nil
@@ -316,8 +321,7 @@ func replacedWorkers(previous, current []ConnectWorker) []ConnectWorker {
 
 // lockConnectors makes a cluster's sets change one at a time, so that each is validated against the result of the others.
 func (e *Env) lockConnectors(cluster string) (unlock func()) {
-	stored, _ := e.connectorLocks.LoadOrStore(cluster, &sync.Mutex{})
-	lock := stored.(*sync.Mutex)
+	lock := e.update.ConnectorLocks.LoadOrStore(cluster, &sync.Mutex{})
 	lock.Lock()
 	return lock.Unlock
 }

@@ -16,8 +16,10 @@ import (
 	"github.com/pulumi/pulumi-go-provider/infer"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
+	"weir/infra/provider/internal/adapter"
 	"weir/infra/provider/internal/lifecycle"
 	"weir/infra/provider/internal/recorder"
+	"weir/infra/provider/internal/update"
 	"weir/provision/fleet"
 	"weir/provision/machine"
 	"weir/provision/message/hint"
@@ -28,6 +30,14 @@ import (
 
 // Machine is a container that acts as a machine, with systemd, sshd and a dedicated IP address.
 type Machine struct{ env *Env }
+
+// descriptor identifies a container by its name. deleteBeforeReplace gives it an empty disk.
+func (m Machine) descriptor() descriptor {
+	return descriptor{resource: infer.Resource(&m), rules: update.Rules{
+		Identity: []string{"stack", "machine"}, Recreated: true,
+		Locations: func(inputs property.Map) []string { return []string{adapter.TextAt(inputs, "machine")} },
+	}}
+}
 
 // MachineArgs holds the declared settings of a container machine.
 type MachineArgs struct {

@@ -4,16 +4,15 @@ import (
 	"cmp"
 	"errors"
 	"net"
-	"sync"
+	"os"
+	"path/filepath"
 
 	"weir/infra/provider/internal/lifecycle"
 	"weir/infra/provider/internal/recorder"
-	"weir/infra/provider/internal/siblings"
+	"weir/infra/provider/internal/update"
 	"weir/provision/fleet"
 	"weir/provision/kafka/client/adminpool"
-	"weir/provision/kafka/data/expiry"
 	"weir/provision/kafka/procedure/reassign"
-	"weir/provision/message/hint"
 	"weir/provision/release"
 	"weir/provision/remote"
 	"weir/provision/workstation/consent"
@@ -27,34 +26,18 @@ type Env struct {
 	Direct remote.Dialer
 	// Runs records the provider's activity. If it is nil, nothing is recorded.
 	Runs *Runs
-	// Render rewrites the commands in a message for the Pulumi CLI. It is nil if ops runs the engine.
-	Render func(string, hint.Target) string
-	// Verify runs the checks of ops verify. It is nil if ops runs the engine, because ops then runs them, and the preflight checks, itself.
-	Verify Verifier
+	// Driver is the program that runs the engine. CLI is required for [PulumiCLI].
+	Driver Driver
+	CLI    CLI
 	Options
 
-	// declared holds the inputs that the engine has checked, and stored the states that it has refreshed or handed over.
-	declared, stored observed
-	// constructed holds the identities of the Cluster resources' children. The engine checks only those within --target.
-	constructed observed
-	// awaitsCreation has a bool for each checked URN.
-	awaitsCreation sync.Map
-	// siblings is nil if this process serves all of the engine's providers.
-	siblings *siblings.Member[claimQuery, []claim]
-
-	update           updateState
-	moves            moveQueue
-	client           configuredClient
-	admins           adminpool.Cache
-	containers       containers
-	newPartitions    partitionLimit
-	plannedRetention expiry.Planned
-	// clusters maps the names of the clusters to the names of their Cluster resources.
-	clusters sync.Map
-	// connectorLocks maps the names of the clusters to the mutexes of lockConnectors.
-	connectorLocks sync.Map
-	// workerLogins maps the name of a cluster to the settings of its Connect workers' login, if this run changes their names.
-	workerLogins sync.Map
+	kinds  descriptors
+	update *update.State
+	// brokers passes each Kafka resource's change to the cluster's phases.
+	brokers    update.Inputs[brokerChange]
+	client     configuredClient
+	admins     adminpool.Cache
+	containers containers
 }
 
 // Options holds the settings of one ops run. When the pulumi CLI runs the provider, a few of them come from
@@ -133,4 +116,31 @@ func (e *Env) lifecycle() *lifecycle.Env {
 		Fleet: e.Fleet, Store: e.Store, Project: e.Project, KeepData: e.KeepData, SkipUnreachable: e.SkipUnreachable,
 		ConfirmedReplacements: e.ReplaceMachines, Abandoned: e.AbandonMachines, ContainerPlan: e.containers.plan,
 	}
+}
+
+// newRuns returns a Runs for the given options. Run logs are only created if the project has a .weir directory,
+// which ops creates. WEIR_ROOT sets the project directory if it is not an ancestor of the provider binary, for
+// example because bin is a symlink.
+func newRuns(o Options) *Runs {
+	r := &Runs{Log: o.Log, Plans: o.Plans, Scripts: o.Scripts}
+	if dir, err := findProjectDir(); err == nil {
+		if info, statErr := os.Stat(filepath.Join(dir, workDir)); statErr == nil && info.IsDir() {
+			r.Root = dir
+		}
+	}
+	return r
+}
+
+// findProjectDir returns the directory of the Pulumi project that the engine is running.
+func findProjectDir() (dir string, err error) {
+	dir = os.Getenv("WEIR_ROOT")
+	if dir == "" {
+		dir, err = os.Getwd()
+	}
+	for ; err == nil && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if _, statErr := os.Stat(filepath.Join(dir, "Pulumi.yaml")); statErr == nil {
+			return dir, nil
+		}
+	}
+	return "", errors.Join(errors.New("no Pulumi.yaml found in the project directory or any parent directory"), err)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 
+	"weir/infra/provider/internal/update"
 	"weir/infra/weir"
 	"weir/provision/component/catalog"
 	"weir/provision/fleet"
@@ -106,30 +107,30 @@ func TestHandover_CoversEveryResourceType(t *testing.T) {
 		if kind == "Topic" { // Examples_PlatformAndApplication covers a topic without brokers
 			inputs.Required = append(inputs.Required, "brokers")
 		}
-		same := inputs.example(spec.Types, "127.0.0.1").AsMap().Set(deleteDataKey, property.New(true))
+		same := inputs.example(spec.Types, "127.0.0.1").AsMap().Set("deleteData", property.New(true))
 		for name, c := range map[string]struct {
 			check                  p.CheckRequest
 			created, removed, data bool
 		}{
 			"rename":              {check: p.CheckRequest{Urn: urn(kind) + "2", Inputs: same}, created: true},
 			"replace":             {check: p.CheckRequest{Urn: urn(kind), Inputs: same}, created: true},
-			"deleteBeforeReplace": {check: p.CheckRequest{Urn: urn(kind), Inputs: same}, removed: isRecreated(kind)},
+			"deleteBeforeReplace": {check: p.CheckRequest{Urn: urn(kind), Inputs: same}, removed: slices.Contains([]string{"Machine", "Job", "SparkJob", "Connectors"}, kind)},
 			"killed rename":       {check: p.CheckRequest{Urn: urn(kind) + "2", State: same, Inputs: same}},
 			"killed replacement":  {check: p.CheckRequest{Urn: urn(kind), State: same, Inputs: same}},
 			"another object":      {check: p.CheckRequest{Urn: urn(kind), Inputs: inputs.example(spec.Types, "127.0.0.2").AsMap()}, created: true, removed: true, data: true},
 		} {
 			t.Run(kind+"/"+name, func(t *testing.T) {
 				var removed, data bool
-				provider := withHandover(p.Provider{
+				provider := update.WithHandover(p.Provider{
 					Check: func(_ context.Context, req p.CheckRequest) (p.CheckResponse, error) {
 						return p.CheckResponse{Inputs: req.Inputs}, nil
 					},
 					Create: returning[p.CreateRequest, p.CreateResponse](nil),
 					Delete: func(_ context.Context, req p.DeleteRequest) error {
-						removed, data = true, deletesData(req.Properties)
+						removed, data = true, update.DeletesData(req.Properties)
 						return nil
 					},
-				}, &Env{})
+				}, registered(t, &Env{}).update)
 				_, _ = provider.Check(t.Context(), c.check)
 				if c.created {
 					_, _ = provider.Create(t.Context(), p.CreateRequest{Urn: c.check.Urn, Properties: c.check.Inputs})
@@ -156,13 +157,13 @@ func TestSuccessors_ComparesClusterIDsOfOtherBrokers(t *testing.T) {
 				{Type: sarama.TopicResource, Name: "t", Configs: []*sarama.ConfigEntry{{Name: "min.insync.replicas", Value: "1"}}},
 			}}),
 		})
-		return topicAt(broker).Set(deleteDataKey, property.New(true))
+		return topicAt(broker).Set("deleteData", property.New(true))
 	}
 	for id, want := range map[string]int{"same": 1, "another": 0} {
-		env := &Env{Fleet: &fleet.Fleet{Pool: remote.NewPool()}}
+		env := registered(t, &Env{Fleet: &fleet.Fleet{Pool: remote.NewPool()}})
 		defer env.Close()
-		env.declared.add(urn("Topic")+"2", topicIn(id))
-		if got, _, err := env.successors(t.Context(), p.DeleteRequest{Urn: urn("Topic"), Properties: topicIn("same")}); err != nil || len(got) != want {
+		env.update.Declared.Add(urn("Topic")+"2", topicIn(id))
+		if got, _, err := env.update.Successors(t.Context(), p.DeleteRequest{Urn: urn("Topic"), Properties: topicIn("same")}); err != nil || len(got) != want {
 			t.Errorf("%s cluster: got %v, %v; want %d successors", id, got, err, want)
 		}
 	}
@@ -183,8 +184,8 @@ func TestHandover_ChildrenOfClusterResource(t *testing.T) {
 		"replacement of only the brokers":    {refresh + "construct old/a, construct old/b, check old/kafka, create old/kafka, delete old/kafka", ""},
 		"deleteBeforeReplace":                {refresh + "check old/kafka, delete old/kafka", ""},
 	} {
-		env, got := &Env{}, []string{}
-		provider := withHandover(p.Provider{
+		env, got := registered(t, &Env{}), []string{}
+		provider := update.WithHandover(p.Provider{
 			Read: func(_ context.Context, req p.ReadRequest) (p.ReadResponse, error) {
 				return p.ReadResponse{ID: "id", Properties: req.Properties}, nil
 			},
@@ -193,13 +194,13 @@ func TestHandover_ChildrenOfClusterResource(t *testing.T) {
 			},
 			Create: returning[p.CreateRequest, p.CreateResponse](nil),
 			Delete: func(_ context.Context, req p.DeleteRequest) error { got = append(got, req.Urn.Name()); return nil },
-		}, env)
+		}, env.update)
 		for request := range strings.SplitSeq(c.requests, ", ") {
 			words := append(strings.Fields(request), "127.0.0.1")
 			switch urn, inputs := childAt(words[1], words[2]); words[0] {
 			case "construct":
-				env.clusters.Store(clusterResourceOf(urn), clusterResourceOf(urn))
-				env.constructed.add(urn, inputs)
+				env.update.Clusters.Store(update.ScopeOf(urn), update.ScopeOf(urn))
+				env.update.Constructed.Add(urn, inputs)
 			case "read":
 				_, _ = provider.Read(t.Context(), p.ReadRequest{Urn: urn, Properties: inputs})
 			case "check":
@@ -243,18 +244,15 @@ func TestDuplicateOf(t *testing.T) {
 		"only one is client": {inputs, inputs.Delete("brokers"), ""},
 		"unknown inputs":     {unknown, unknown, ""},
 	} {
-		env := &Env{}
-		env.declared.add(first, c.first)
-		env.declared.add(second, c.second)
+		env := registered(t, &Env{})
+		env.update.Declared.Add(first, c.first)
+		env.update.Declared.Add(second, c.second)
 		if got := env.duplicateOf(second, c.second); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
 }
 
-func TestPostponedChecks_RunAfterReplacedBrokers(t *testing.T) {
-	c := postponedChecks{awaited: []identity{{Kind: "Topic", Name: "a"}, {Kind: "User", Name: "b"}}}
-	if host, brokers := c.isLast(identity{Kind: "Host"}), c.isLast(identity{Kind: "Kafka"}); host || !brokers {
-		t.Errorf("got the checks due after a host: %t, and after the brokers: %t; want false and true", host, brokers)
-	}
+func returning[Req, Res any](err error) func(context.Context, Req) (Res, error) {
+	return func(context.Context, Req) (res Res, _ error) { return res, err }
 }

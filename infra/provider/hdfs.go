@@ -3,6 +3,8 @@ package provider
 import (
 	"context"
 
+	"github.com/pulumi/pulumi-go-provider/infer"
+
 	"weir/infra/provider/internal/lifecycle"
 	"weir/provision/fleet/departure"
 	"weir/provision/hdfs"
@@ -28,6 +30,8 @@ func newHdfs(env *Env) *Hdfs {
 		},
 	}}
 }
+
+func (h *Hdfs) descriptor() descriptor { return installed(infer.Resource(h), "cluster") }
 
 // HdfsServer is a machine that runs a NameNode, a DataNode or both.
 type HdfsServer struct {

@@ -22,6 +22,8 @@ func newHost(env *Env) *Host {
 	}}
 }
 
+func (h *Host) descriptor() descriptor { return installed(infer.Resource(h), "cluster", "machine") }
+
 var (
 	_ infer.CustomCheck[HostArgs]             = Host{}
 	_ infer.CustomRead[HostArgs, HostState]   = Host{}

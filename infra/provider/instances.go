@@ -12,8 +12,10 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"weir/infra/internal/unknown"
+	"weir/infra/provider/internal/adapter"
 	"weir/infra/provider/internal/lifecycle"
 	"weir/infra/provider/internal/recorder"
+	"weir/infra/provider/internal/update"
 	"weir/provision/fleet/departure"
 	"weir/provision/host"
 	"weir/provision/remote/parallel"
@@ -22,6 +24,10 @@ import (
 // Instances tracks which virtual machine is behind each machine name of a Cluster resource, which declares it. It
 // waits for new machines to boot, pins their host keys, and refuses replacements that would lose data.
 type Instances struct{ env *Env }
+
+func (r Instances) descriptor() descriptor {
+	return descriptor{resource: infer.Resource(&r), traits: adapter.Traits{MarksUnknowns: true}, rules: update.Rules{Locations: update.ByRoute}}
+}
 
 // InstancesArgs holds the machines of a cluster.
 type InstancesArgs struct {
@@ -78,8 +84,8 @@ func (Instances) WireDependencies(f infer.FieldSelector, _ *InstancesArgs, state
 // Check computes each machine's identity, and refuses replacements that would lose data. An unknown ID or address
 // counts as a new one, so that the preview fails before any machine is deleted.
 func (r Instances) Check(ctx context.Context, req infer.CheckRequest) (infer.CheckResponse[InstancesArgs], error) {
-	// As placeholders, unknown values are distinguishable from omitted ones. withUnknowns converts them back.
-	inputs := transform("", property.New(req.NewInputs), func(key string, v property.Value) property.Value {
+	// As placeholders, unknown values are distinguishable from omitted ones. The adapter converts them back.
+	inputs := adapter.Transform("", property.New(req.NewInputs), func(key string, v property.Value) property.Value {
 		if v.IsComputed() && (key == "instanceId" || key == "address") {
 			return property.WithGoValue(v, unknown.Placeholder(0))
 		}

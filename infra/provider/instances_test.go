@@ -11,6 +11,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
 	"weir/infra/internal/unknown"
+	"weir/infra/provider/internal/adapter"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
 	"weir/provision/workstation/consent"
@@ -43,7 +44,7 @@ func instancesOf(machines ...string) property.Map {
 		host["connection"] = map[string]any{"address": host["address"]}
 		hosts = append(hosts, host)
 	}
-	return placeholdersToUnknown(propertiesOf(map[string]any{"hosts": hosts}))
+	return adapter.PlaceholdersToUnknown(propertiesOf(map[string]any{"hosts": hosts}))
 }
 
 func TestInstances_RefusesUnsafeReplacements(t *testing.T) {
@@ -238,7 +239,7 @@ func TestReplacedInstance_PreviewRefusesOtherProcedures(t *testing.T) {
 		if tls {
 			inputs["tls"] = map[string]any{}
 		}
-		return placeholdersToUnknown(propertiesOf(inputs))
+		return adapter.PlaceholdersToUnknown(propertiesOf(inputs))
 	}
 	pending := unknown.Placeholder(0)
 	for _, machine := range []string{"m1", "m2"} {

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/pulumi/pulumi-go-provider/infer"
+
 	"weir/infra/internal/carry"
 	"weir/infra/provider/internal/lifecycle"
 	"weir/provision/job"
@@ -28,6 +30,10 @@ func newJob(env *Env) *Job {
 		Args:    func(s *JobState) *JobArgs { return &s.JobArgs },
 		Certify: env.certifyJob,
 	}}
+}
+
+func (j *Job) descriptor() descriptor {
+	return singleInstance(infer.Resource(j), "cluster", "name", "machine")
 }
 
 // program holds the settings common to all jobs.

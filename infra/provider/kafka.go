@@ -7,11 +7,12 @@ import (
 	"strings"
 	"sync"
 
-	p "github.com/pulumi/pulumi-go-provider"
+	"github.com/pulumi/pulumi-go-provider/infer"
 
 	"weir/infra/internal/carry"
 	"weir/infra/provider/internal/lifecycle"
 	"weir/infra/provider/internal/recorder"
+	"weir/infra/provider/internal/update"
 	"weir/provision/fleet/departure"
 	"weir/provision/kafka"
 	"weir/provision/kafka/procedure/policy"
@@ -57,6 +58,18 @@ func newKafka(env *Env) *Kafka {
 			archiveClasses(ctx, env, k)
 		},
 	}, env}
+}
+
+const kafkaKind update.Kind = "Kafka"
+
+// kafkaIdentity returns the identity of a cluster's Kafka resource.
+func kafkaIdentity(name string) update.Identity { return update.Identity{Kind: kafkaKind, Name: name} }
+
+func (k *Kafka) descriptor() descriptor {
+	d := installed(infer.Resource(k), "cluster")
+	d.traits.Passive = []string{topicMinISRKey, "balance", "balanceTraffic"} // editing a topic must not need healthy brokers
+	d.rules.HandOver, d.removalWarnings = k.handOver, k.removalWarnings
+	return d
 }
 
 // KafkaBroker is one broker and its machine.
@@ -346,7 +359,7 @@ func (e *Env) guardBrokers(ctx context.Context, k *KafkaArgs, previous []*KafkaA
 	change := k.change(ctx, e)
 	change.Previous, change.Departures = kafkaDeclarations(previous), departures
 	change.PlannedDrain, _ = ctx.Value(plannedDrainKey{}).([]int32)
-	change.Planned, change.KeepRetention = &e.plannedRetention, e.Repair != nil
+	change.Planned, change.KeepRetention = &e.update.Retention, e.Repair != nil
 	change.TopicMinISR = maps.Clone(k.TopicMinInsyncReplicas)
 	maps.DeleteFunc(change.TopicMinISR, func(name string, _ int) bool { return e.Repair.keepsTopic(name) })
 	change.RequireConfirmation = slices.ContainsFunc(append([]*KafkaArgs{k}, previous...), func(a *KafkaArgs) bool { return value(a.RequireConfirmation) })
@@ -358,28 +371,6 @@ func (e *Env) guardBrokers(ctx context.Context, k *KafkaArgs, previous []*KafkaA
 }
 
 const topicMinISRKey = "topicMinInsyncReplicas"
-
-// ignorePassiveInputs excludes the inputs from diffs that only affect how a change is made. Editing them must not need healthy brokers.
-func ignorePassiveInputs(provider p.Provider) p.Provider {
-	keys := []string{topicMinISRKey, "balance", "balanceTraffic"}
-	read, diff := provider.Read, provider.Diff
-	provider.Read = func(ctx context.Context, req p.ReadRequest) (p.ReadResponse, error) {
-		res, err := read(ctx, req)
-		// Read takes the inputs from the outputs, which are only as new as the last update of the brokers.
-		res.Inputs = res.Inputs.Delete(keys...)
-		for _, key := range keys {
-			if given, ok := req.Inputs.GetOk(key); ok {
-				res.Inputs = res.Inputs.Set(key, given)
-			}
-		}
-		return res, err
-	}
-	provider.Diff = func(ctx context.Context, req p.DiffRequest) (p.DiffResponse, error) {
-		req.State, req.OldInputs, req.Inputs = req.State.Delete(keys...), req.OldInputs.Delete(keys...), req.Inputs.Delete(keys...)
-		return diff(ctx, req)
-	}
-	return provider
-}
 
 // forReturnedNodes returns a hook that calls step for each node that a removed machine had.
 func (e *Env) forReturnedNodes(step func(policy.Change, context.Context, int32) error) func(context.Context, *KafkaArgs, []*KafkaArgs, string) error {

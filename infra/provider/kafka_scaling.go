@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -13,6 +14,7 @@ import (
 
 	"weir/infra/internal/config"
 	"weir/infra/provider/internal/recorder"
+	"weir/infra/provider/internal/update"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/client/adminpool"
@@ -39,15 +41,15 @@ func (k Kafka) Check(ctx context.Context, req infer.CheckRequest) (infer.CheckRe
 		res.Failures = append(res.Failures, p.CheckFailure{Property: "balance", Reason: fmt.Sprintf("must be ask, always or never, got %q", policy)})
 	}
 	if err == nil && len(res.Failures) == 0 {
-		k.env.update.brokers.Store(res.Inputs.Cluster, brokerChange{declared: &res.Inputs})
+		k.env.brokers.Store(kafkaIdentity(res.Inputs.Cluster), brokerChange{declared: &res.Inputs})
 	}
 	return res, err
 }
 
 // Create installs the brokers. If it takes them over from a renamed or replaced resource, none may leave, because only Update checks that.
 func (k Kafka) Create(ctx context.Context, req infer.CreateRequest[KafkaArgs]) (infer.CreateResponse[KafkaState], error) {
-	k.env.update.brokers.Store(req.Inputs.Cluster, brokerChange{declared: &req.Inputs, pending: req.DryRun})
-	was := predecessor[KafkaState](ctx)
+	k.env.brokers.Store(kafkaIdentity(req.Inputs.Cluster), brokerChange{declared: &req.Inputs, pending: req.DryRun})
+	was := update.Predecessor[KafkaState](ctx)
 	if left := without(was.brokerIDs(), req.Inputs.brokerIDs()); len(left) > 0 {
 		return infer.CreateResponse[KafkaState]{}, hint.Wrap(fmt.Errorf("cannot remove broker %d while the cluster's resource is renamed or replaced", left[0]),
 			"make the two changes in separate updates")
@@ -66,9 +68,9 @@ func (k Kafka) Update(ctx context.Context, req infer.UpdateRequest[KafkaArgs, Ka
 		return res, err
 	}
 	change := brokerChange{&req.Inputs, previous[len(previous)-1], req.DryRun}
-	k.env.update.brokers.Store(req.Inputs.Cluster, change)
+	k.env.brokers.Store(kafkaIdentity(req.Inputs.Cluster), change)
 	defer func() {
-		if err == nil {
+		if err == nil && k.env.Driver == PulumiCLI {
 			change.suggestFinalization(ctx)
 		}
 	}()
@@ -94,7 +96,7 @@ func (k Kafka) Update(ctx context.Context, req infer.UpdateRequest[KafkaArgs, Ka
 
 // suggestFinalization names the second step of an upgrade, for which ops up prompts.
 func (c brokerChange) suggestFinalization(ctx context.Context) {
-	if c.pending || !recorder.UnderCLI(ctx) || c.declared.Spec().Mode != kafka.KRaft || value(c.declared.RaiseLevels) {
+	if c.pending || c.declared.Spec().Mode != kafka.KRaft || value(c.declared.RaiseLevels) {
 		return
 	}
 	if c.applied.Software().Version != c.declared.Software().Version {
@@ -171,4 +173,17 @@ func (e *Env) brokerMoves(ctx context.Context, running, declared *KafkaArgs) (re
 		run.Sampler, run.SampleDuration = e.Sampler, reassign.DefaultSampleDuration
 	}
 	return run, nil
+}
+
+// brokersBehind returns the inputs of the Kafka resource that declares a broker, or nil.
+func (e *Env) brokersBehind(ref BrokerRef) *KafkaArgs {
+	for change := range e.brokers.Values {
+		k := change.declared
+		if slices.ContainsFunc(k.Brokers, func(b KafkaBroker) bool {
+			return b.Machine == ref.Machine && reflect.DeepEqual(b.Connection, ref.Connection)
+		}) {
+			return k
+		}
+	}
+	return nil
 }

@@ -5,14 +5,22 @@ import (
 	"strings"
 	"testing"
 
+	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi-go-provider/infer"
-	"github.com/pulumi/pulumi/sdk/v3/go/common/resource"
+	"github.com/pulumi/pulumi/sdk/v3/go/property"
+
+	"weir/infra/provider/internal/update"
 )
 
 func TestKafkaCreate_RefusesToDropABrokerOfItsPredecessor(t *testing.T) {
-	was := resource.NewPropertyMapFromMap(map[string]any{"brokers": []any{map[string]any{"id": 0}, map[string]any{"id": 1}}})
-	ctx := context.WithValue(t.Context(), predecessorKey{}, resource.FromResourcePropertyMap(was))
-	_, err := newKafka(&Env{}).Create(ctx, infer.CreateRequest[KafkaArgs]{Inputs: KafkaArgs{Brokers: make([]KafkaBroker, 1)}})
+	env := registered(t, &Env{})
+	old, inputs := childAt("old/kafka", "127.0.0.1")
+	env.update.Stored.Add(old, inputs.Set("brokers", list(inputs.Get("brokers").AsArray().Get(0), property.New(object{"id": property.New(1.0)}))))
+	provider := update.WithHandover(p.Provider{Create: func(ctx context.Context, _ p.CreateRequest) (p.CreateResponse, error) {
+		_, err := newKafka(env).Create(ctx, infer.CreateRequest[KafkaArgs]{Inputs: KafkaArgs{Brokers: make([]KafkaBroker, 1)}})
+		return p.CreateResponse{}, err
+	}}, env.update)
+	_, err := provider.Create(t.Context(), p.CreateRequest{Urn: urn("Kafka"), Properties: inputs})
 	if err == nil || !strings.Contains(err.Error(), "cannot remove broker 1") {
 		t.Errorf("got %v, want a refusal", err)
 	}

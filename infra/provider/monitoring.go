@@ -3,6 +3,8 @@ package provider
 import (
 	"time"
 
+	"github.com/pulumi/pulumi-go-provider/infer"
+
 	"weir/infra/internal/carry"
 	"weir/infra/provider/internal/lifecycle"
 	"weir/provision/monitoring"
@@ -21,6 +23,8 @@ func newMonitoring(env *Env) *Monitoring {
 		Args:  func(s *MonitoringState) *MonitoringArgs { return &s.MonitoringArgs },
 	}}
 }
+
+func (m *Monitoring) descriptor() descriptor { return installed(infer.Resource(m), "cluster") }
 
 // WatchedMachine is a machine that exports metrics.
 type WatchedMachine struct {
@@ -122,6 +126,8 @@ func newMetrics(env *Env) *Metrics {
 		Args:  func(s *MetricsState) *MetricsArgs { return &s.MetricsArgs },
 	}}
 }
+
+func (m *Metrics) descriptor() descriptor { return installed(infer.Resource(m), "cluster") }
 
 // MetricsNode is a machine that runs a Kafka broker or controller.
 type MetricsNode struct {

@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 
 	"weir/infra/provider/internal/recorder"
 	"weir/provision/inventory"
@@ -19,34 +18,6 @@ import (
 	"weir/provision/remote"
 	"weir/provision/workstation/runlog"
 )
-
-// moveQueue runs the reassignments of an update one at a time. The zero value is ready to use.
-type moveQueue struct {
-	running sync.Mutex
-
-	mu sync.Mutex
-	// factors holds the replication factors of the topics that are waiting, so that they can share one reassignment.
-	factors map[*cluster.Admin]map[string]int
-}
-
-func (q *moveQueue) add(admin *cluster.Admin, topic string, factor int) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	if q.factors == nil {
-		q.factors = map[*cluster.Admin]map[string]int{}
-	}
-	if q.factors[admin] == nil {
-		q.factors[admin] = map[string]int{}
-	}
-	q.factors[admin][topic] = factor
-}
-
-func (q *moveQueue) take(admin *cluster.Admin) map[string]int {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	defer delete(q.factors, admin)
-	return q.factors[admin]
-}
 
 // newMoves returns a reassignment that reports to the engine, and keeps its record on hosts.
 func (e *Env) newMoves(ctx context.Context, admin *cluster.Admin, c inventory.Cluster, hosts map[string]remote.Host, rate int64) reassign.Run {
@@ -72,7 +43,7 @@ func (e *Env) newMoves(ctx context.Context, admin *cluster.Admin, c inventory.Cl
 // stackDir returns the directory in which ops keeps the stack's local files, or "" if the project has no .weir.
 func (e *Env) stackDir(ctx context.Context) string {
 	root, stack := e.root(), recorder.From(ctx).Stack()
-	if e.Render == nil { // ops need not run in its project
+	if e.Driver == Ops { // ops need not run in its project
 		root = e.Project
 	}
 	if root == "" || stack == "" || strings.HasPrefix(stack, ".") {
@@ -83,8 +54,8 @@ func (e *Env) stackDir(ctx context.Context) string {
 
 // withRecord calls do with a run that holds the record of moves, and with the record that an earlier run left.
 func (e *Env) withRecord(ctx context.Context, run reassign.Run, do func(reassign.Run, reassign.Record) error) error {
-	e.moves.running.Lock()
-	defer e.moves.running.Unlock()
+	e.update.Moves.Running.Lock()
+	defer e.update.Moves.Running.Unlock()
 	log, left, err := reassign.OpenLog(ctx, run.Session, run.OnProgress)
 	if err != nil {
 		return err

@@ -9,8 +9,10 @@ import (
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi-go-provider/infer"
 
+	"weir/infra/provider/internal/adapter"
 	"weir/infra/provider/internal/lifecycle"
 	"weir/infra/provider/internal/recorder"
+	"weir/infra/provider/internal/update"
 	"weir/provision/message/hint"
 	"weir/provision/preflight"
 	"weir/provision/remote"
@@ -19,6 +21,17 @@ import (
 // Preflight is the phase of an update that checks the machines before any of them is changed. It runs when they or their
 // requirements change.
 type Preflight struct{ env *Env }
+
+func (r Preflight) descriptor() descriptor {
+	return descriptor{resource: infer.Resource(&r), rules: update.Rules{Diff: r.diff}}
+}
+
+func (r Preflight) diff(ctx context.Context, req p.DiffRequest, compare update.Diff) (p.DiffResponse, error) {
+	if r.env.Driver == Ops {
+		return p.DiffResponse{}, nil
+	}
+	return compare(ctx, req)
+}
 
 // PreflightArgs holds the machines to check.
 type PreflightArgs struct {
@@ -58,7 +71,7 @@ func (r Preflight) Update(ctx context.Context, req infer.UpdateRequest[Preflight
 }
 
 func (r Preflight) run(ctx context.Context, a PreflightArgs) error {
-	if r.env.Verify == nil || len(a.Hosts) == 0 || len(lifecycle.UnknownInputs(ctx)) > 0 {
+	if r.env.Driver == Ops || len(a.Hosts) == 0 || len(adapter.UnknownInputs(ctx)) > 0 {
 		return nil
 	}
 	subjects := make([]preflight.Subject, len(a.Hosts))

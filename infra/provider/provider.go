@@ -1,7 +1,12 @@
-// Package provider is the Pulumi provider "weir". It implements the lifecycle of the resources that
-// resources.go lists. It decides when an update drains, rebalances, skips a deletion or postpones failed checks;
-// the logic for changing machines lives in provision. Resources that install a component on machines share the
-// operations of package lifecycle.
+// Package provider is the Pulumi provider "weir". It has three parts, each of which imports only those above it:
+//
+//   - Package adapter fills the gaps in infer, and knows no resource type.
+//   - Package update holds the state of one update, such as claims, phases and moves.
+//   - This package has the resources. The method descriptor of each states its identity, passive inputs and handover. Those that
+//     install a component share the operations of package lifecycle.
+//
+// The provider decides when an update drains, rebalances, skips a deletion or postpones failed checks. The logic for changing
+// machines is in provision.
 //
 // This package is not part of weir's public API.
 package provider
@@ -9,7 +14,6 @@ package provider
 import (
 	"context"
 	_ "embed"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
@@ -21,14 +25,14 @@ import (
 
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi-go-provider/infer"
-	requests "github.com/pulumi/pulumi-go-provider/middleware/context"
 	"github.com/pulumi/pulumi/sdk/v3/go/common/tokens"
 	pulumiprovider "github.com/pulumi/pulumi/sdk/v3/go/pulumi/provider"
 	pulumirpc "github.com/pulumi/pulumi/sdk/v3/proto/go"
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/types/known/emptypb"
 
-	"weir/infra/provider/internal/siblings"
+	"weir/infra/provider/internal/adapter"
+	"weir/infra/provider/internal/update"
 	"weir/provision/fleet"
 	"weir/provision/kafka/procedure/reassign"
 	"weir/provision/machine/journal"
@@ -51,34 +55,32 @@ const Version = "0.1.0"
 func New(env *Env) (p.Provider, error) {
 	provider, err := inferred(env)
 	provider.Construct = env.construct
+	traits, secrets := env.kinds.traits, env.kinds.secrets()
 	// Each wrapper receives a request before those above it.
-	provider = withSchema(provider)              // infer's schema has no descriptions and no Cluster
-	provider = withHandover(provider, env)       // a rename or replacement must not delete a declared object
-	provider = withSecrets(provider)             // infer drops the secret markers in lists
-	provider = withUnknowns(provider)            // infer decodes unknown values as zero
-	provider = withDeleteBeforeReplace(provider) // a job must not run twice
-	provider = withRepair(provider, env)         // a repair applies no edit
-	provider = withRecording(provider, env.Runs) // infer hides the URN, which the run log needs
-	provider = withHintsLast(provider)           // the engine receives only an error's text
-	if len(env.Pinned) > 0 {
-		provider = ignoreLogins(provider) // each operator has other SSH keys
-	}
-	provider = withEqualInputsSkipped(provider) // infer's Diff is slow
-	provider = ignorePassiveInputs(provider)    // editing a topic must not update the brokers
-	provider = withPhases(provider, env)        // whether a phase runs depends on the other resources
-	provider = withConfig(provider, env)        // infer would replace every topic when the configuration changes
-	provider = withClientTopics(provider, env)  // unchanged inputs can refer to another cluster
-	provider = withImport(provider)             // infer would import zero values
-	if env.Render != nil {
-		provider = withRemovalWarnings(provider, env)  // the CLI shows no plan
-		provider = withDeferredChanges(provider, env)  // the CLI may not refresh
-		provider = withRenderedCommands(provider, env) // the CLI prints hints as they are
+	provider = adapter.WithSchema(provider, schema, Version)           // infer's schema has no descriptions and no Cluster
+	provider = update.WithHandover(provider, env.update)               // a rename or replacement must not delete a declared object
+	provider = adapter.WithSecrets(provider, secrets)                  // infer drops the secret markers in lists
+	provider = adapter.WithUnknowns(provider, traits)                  // infer decodes unknown values as zero
+	provider = withRepair(provider, env)                               // a repair applies no edit
+	provider = adapter.WithRecording(provider, env.Runs, secrets)      // infer hides the URN, which the run log needs
+	provider = adapter.WithHintsLast(provider)                         // the engine receives only an error's text
+	provider = adapter.WithDiff(provider, traits, len(env.Pinned) > 0) // not every edit is a change
+	provider = update.WithPhases(provider, env.update)                 // whether a phase runs depends on the other resources
+	provider = withConfig(provider, env)                               // infer would replace every topic when the configuration changes
+	provider = adapter.WithImport(provider, traits)                    // infer would import zero values
+	if env.Driver == PulumiCLI {
+		provider = withRemovalWarnings(provider, env)                    // the CLI shows no plan
+		provider = update.WithDeferredChanges(provider, env.update)      // the CLI may not refresh
+		provider = adapter.WithRenderedCommands(provider, env.rendering) // the CLI prints hints as they are
 	}
 	return provider, err
 }
 
 // inferred builds the provider by inferring its resources from their Go types.
 func inferred(env *Env) (p.Provider, error) {
+	if err := env.register(); err != nil {
+		return p.Provider{}, err
+	}
 	return infer.NewProviderBuilder().
 		WithNamespace(Name).
 		WithDisplayName("weir").
@@ -91,7 +93,7 @@ func inferred(env *Env) (p.Provider, error) {
 			"python": map[string]any{"packageName": "pulumi_weir", "respectSchemaVersion": true, "pyproject": map[string]any{"enabled": true}},
 		}).
 		WithModuleMap(map[tokens.ModuleName]tokens.ModuleName{"provider": "index", "lifecycle": "index"}).
-		WithResources(resources(env)...).
+		WithResources(env.kinds.resources()...).
 		Build()
 }
 
@@ -101,22 +103,8 @@ func inferred(env *Env) (p.Provider, error) {
 //go:embed schema.json
 var schema []byte
 
-// withSchema makes the provider serve the embedded schema.
-func withSchema(provider p.Provider) p.Provider {
-	provider.GetSchema = func(context.Context, p.GetSchemaRequest) (p.GetSchemaResponse, error) {
-		var all map[string]any
-		if err := json.Unmarshal(schema, &all); err != nil {
-			return p.GetSchemaResponse{}, err
-		}
-		all["version"] = Version
-		text, err := json.Marshal(all)
-		return p.GetSchemaResponse{Schema: string(text)}, err
-	}
-	return provider
-}
-
 // open creates a provider and its connection pool.
-func open(o Options, render func(string, hint.Target) string) (p.Provider, *Env, error) {
+func open(o Options, driver Driver, cli CLI) (p.Provider, *Env, error) {
 	dir, err := release.DefaultDir()
 	if err != nil {
 		return p.Provider{}, nil, err
@@ -124,17 +112,16 @@ func open(o Options, render func(string, hint.Target) string) (p.Provider, *Env,
 	if o.Project == "" {
 		o.Project, _ = findProjectDir() // without a project, only built-in releases and archives can be installed
 	}
-	env := &Env{Store: &release.Store{Dir: dir, Sources: release.DefaultSources()}, Runs: newRuns(o), Render: render, Options: o}
+	env := &Env{Store: &release.Store{Dir: dir, Sources: release.DefaultSources()}, Runs: newRuns(o), Driver: driver, CLI: cli, Options: o}
 	env.Fleet = &fleet.Fleet{Pool: remote.NewPool(remote.WithDialer(env.dialer()), remote.WithPinned(o.Pinned)), Holder: runlog.Begin{}.WithCurrentProcess().Holder()}
 	env.Fleet.SkipTrials = o.SkipTrials
 	env.Runs.Machines, env.Runs.Commit = env.Fleet.Pool, sync.OnceValue(func() string { return journal.Commit(o.Project) })
 	provider, err := New(env)
-	return withTimeoutFactor(provider, max(o.TimeoutFactor, 1)), env, err
+	return adapter.WithTimeoutFactor(provider, max(o.TimeoutFactor, 1)), env, err
 }
 
-// Run serves the provider to the engine that started this process, until the engine stops it or exits. The
-// functions become the fields of [Env] with those names.
-func Run(ctx context.Context, render func(string, hint.Target) string, verify Verifier, sampler reassign.Sampler) error {
+// Run serves the provider to the engine that started this process, until the engine stops it or exits.
+func Run(ctx context.Context, cli CLI, sampler reassign.Sampler) error {
 	slow, err := timeout.Parse(os.Getenv(timeout.Variable))
 	if err != nil {
 		return fmt.Errorf("%s: %w", timeout.Variable, err)
@@ -143,19 +130,20 @@ func Run(ctx context.Context, render func(string, hint.Target) string, verify Ve
 	if err != nil {
 		return err
 	}
-	provider, env, err := open(Options{TimeoutFactor: slow, Consent: given, Sampler: sampler}, render)
+	provider, env, err := open(Options{TimeoutFactor: slow, Consent: given, Sampler: sampler}, PulumiCLI, cli)
 	if err != nil {
 		return err
 	}
 	defer env.Close()
-	env.Verify = verify
-	env.siblings, err = siblings.Join(os.Getppid(), func(q claimQuery) []claim { return env.claims(timeout.With(ctx, max(slow, 1)), q) })
+	leave, err := env.update.Join(timeout.With(ctx, max(slow, 1)), os.Getppid())
 	if err != nil {
 		return hint.Wrap(err, "set TMPDIR to a writable local directory")
 	}
-	defer env.siblings.Close()
+	defer leave()
 	done := make(chan error, 1)
-	go func() { done <- pulumiprovider.MainContext(ctx, Name, serveWithAliases(provider)) }()
+	go func() {
+		done <- pulumiprovider.MainContext(ctx, Name, adapter.ServeWithAliases(Name, Version, provider))
+	}()
 	select {
 	case err := <-done:
 		return err
@@ -170,12 +158,12 @@ const maxMessageBytes = 400 << 20
 // Serve serves the provider on a loopback port for an engine to attach to, until stop is called. After ctx is
 // canceled, a Cancel request from the engine interrupts the operations in progress.
 func Serve(ctx context.Context, o Options) (port int, stop func() error, err error) {
-	provider, env, err := open(o, nil)
+	provider, env, err := open(o, Ops, CLI{})
 	if err != nil {
 		return 0, nil, err
 	}
-	provider = withConcurrencyLimit(ctx, provider, 4*runtime.GOMAXPROCS(0)) // the Pulumi CLI's default parallelism
-	server, err := serveWithAliases(provider)(nil)
+	provider = adapter.WithConcurrencyLimit(ctx, provider, env.kinds.traits, 4*runtime.GOMAXPROCS(0)) // the Pulumi CLI's default parallelism
+	server, err := adapter.ServeWithAliases(Name, Version, provider)(nil)
 	if err != nil {
 		return 0, nil, errors.Join(err, env.Close())
 	}
@@ -226,22 +214,4 @@ func orphaned() <-chan struct{} {
 		}
 	}()
 	return gone
-}
-
-// withEqualInputsSkipped reports no changes for identical inputs without calling Diff, which compares only inputs. The engine
-// diffs every resource twice, and infer derives the resource's schema again each time.
-func withEqualInputsSkipped(provider p.Provider) p.Provider {
-	diff := provider.Diff
-	provider.Diff = func(ctx context.Context, req p.DiffRequest) (p.DiffResponse, error) {
-		if len(req.IgnoreChanges) == 0 && req.Inputs.Equals(req.OldInputs) {
-			return p.DiffResponse{}, nil
-		}
-		return diff(ctx, req)
-	}
-	return provider
-}
-
-// withTimeoutFactor multiplies the machine and broker timeouts of each request by factor.
-func withTimeoutFactor(provider p.Provider, factor float64) p.Provider {
-	return requests.Wrap(provider, func(ctx context.Context) context.Context { return timeout.With(ctx, factor) })
 }

@@ -10,11 +10,14 @@ import (
 	"slices"
 	"sync"
 
+	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi-go-provider/infer"
 
 	"weir/infra/internal/config"
+	"weir/infra/provider/internal/adapter"
 	"weir/infra/provider/internal/lifecycle"
 	"weir/infra/provider/internal/recorder"
+	"weir/infra/provider/internal/update"
 	"weir/provision/inventory"
 	"weir/provision/kafka/client/adminpool"
 	"weir/provision/kafka/procedure/demotion"
@@ -26,6 +29,12 @@ import (
 // Rebalance is the phase of an update that moves replicas to new brokers, as their Kafka resource allows, and cleans up after
 // interrupted reassignments. It follows that resource, so that the state lists a broker before it gets replicas.
 type Rebalance struct{ env *Env }
+
+const rebalanceKind update.Kind = "Rebalance"
+
+func (r Rebalance) descriptor() descriptor {
+	return descriptor{resource: infer.Resource(&r), rules: update.Rules{Diff: r.diff}}
+}
 
 // RebalanceArgs selects the brokers.
 type RebalanceArgs struct {
@@ -62,19 +71,27 @@ func (r Rebalance) Update(ctx context.Context, req infer.UpdateRequest[Rebalance
 	return infer.UpdateResponse[RebalanceState]{Output: state}, err
 }
 
-// brokers returns false if the phase has to be skipped, for example because --target excludes the brokers.
-func (r Rebalance) brokers(cluster string) (c brokerChange, found bool) {
-	stored, _ := r.env.update.brokers.Load(cluster)
-	c, found = stored.(brokerChange)
-	return c, found && len(c.declared.Brokers) > 0 && c.declared.canReassign() && !value(r.env.Repair).CertificatesOnly
+// brokers returns false if the phase has to be skipped. cluster is empty while it is unknown.
+func (r Rebalance) brokers(ctx context.Context, cluster string) (c brokerChange, runs bool, err error) {
+	if cluster == "" || value(r.env.Repair).CertificatesOnly {
+		return c, false, nil
+	}
+	c, err = r.env.brokers.From(r.env.update, kafkaIdentity(cluster))
+	if errors.Is(err, update.ErrNotChecked) {
+		recorder.Warn(ctx, "no replicas are moved, because "+err.Error()+"; any pending rebalance waits for an update that does")
+		return c, false, nil
+	}
+	return c, err == nil && len(c.declared.Brokers) > 0 && c.declared.canReassign(), err
+}
+
+func (r Rebalance) diff(ctx context.Context, req p.DiffRequest, _ update.Diff) (p.DiffResponse, error) {
+	ctx, _ = r.env.Runs.Open(ctx, req.Urn, false)
+	c, runs, err := r.brokers(ctx, adapter.TextAt(req.Inputs, "cluster"))
+	return p.DiffResponse{HasChanges: runs && r.isDue(ctx, c, adapter.Decode[RebalanceState](req.State))}, err
 }
 
 // isDue reports whether the phase has anything to do. It leaves an unreachable cluster to the health checks.
-func (r Rebalance) isDue(ctx context.Context, cluster string, state RebalanceState) bool {
-	c, found := r.brokers(cluster)
-	if !found {
-		return false
-	}
+func (r Rebalance) isDue(ctx context.Context, c brokerChange, state RebalanceState) bool {
 	if r.env.Repair == nil && (!slices.Equal(state.Known, c.declared.brokerIDs()) || state.Failure != nil || len(state.Unconfirmed) > 0 && r.allowed(c.declared)) {
 		return true
 	}
@@ -108,9 +125,9 @@ func (r Rebalance) allowed(k *KafkaArgs) bool {
 }
 
 func (r Rebalance) run(ctx context.Context, state RebalanceState, preview bool) (RebalanceState, error) {
-	c, found := r.brokers(state.Cluster)
-	if !found || c.pending && c.applied == nil {
-		return state, nil
+	c, runs, err := r.brokers(ctx, state.Cluster)
+	if !runs || c.pending && c.applied == nil {
+		return state, err
 	}
 	if len(state.Known) == 0 {
 		state.Known = without(cmp.Or(c.applied, c.declared).brokerIDs(), r.legacyJoined(ctx))
@@ -157,8 +174,8 @@ func (r Rebalance) cleanUp(ctx context.Context, run reassign.Run) error {
 
 func (r Rebalance) resume(ctx context.Context, run reassign.Run, left reassign.Record) (err error) {
 	var declared []inventory.Topic
-	for _, inputs := range inScope(ctx, &r.env.declared, "Topic") {
-		t := decodeLeniently[TopicArgs](inputs)
+	for _, inputs := range r.env.update.Declared.InScope(ctx, topicKind) {
+		t := adapter.Decode[TopicArgs](inputs)
 		declared = append(declared, inventory.Topic{Name: t.Name, ReplicationFactor: int16(t.ReplicationFactor)})
 	}
 	if factors := left.FactorChanges(declared); len(factors) > 0 {
@@ -185,7 +202,7 @@ func (r Rebalance) legacyJoined(ctx context.Context) (ids []int) {
 }
 
 func (r Rebalance) legacyFile(ctx context.Context) string {
-	if dir := r.env.stackDir(ctx); dir != "" && scopeOf(ctx) == "" {
+	if dir := r.env.stackDir(ctx); dir != "" && update.Scope(ctx) == "" {
 		return filepath.Join(dir, "joined.json")
 	}
 	return ""

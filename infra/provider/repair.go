@@ -2,7 +2,6 @@ package provider
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -13,7 +12,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
 	"weir/infra/internal/applied"
-	"weir/provision/kafka"
+	"weir/infra/provider/internal/adapter"
 	"weir/provision/machine"
 	"weir/provision/message/hint"
 	"weir/provision/message/phrase"
@@ -64,7 +63,7 @@ func withRepair(provider p.Provider, env *Env) p.Provider {
 		return res, err
 	}
 	provider.Diff = func(ctx context.Context, req p.DiffRequest) (p.DiffResponse, error) {
-		if env.Repair != nil && env.Repair.skips(req) {
+		if env.Repair != nil && env.Repair.skips(req, env.kinds.of(req.Urn)) {
 			return p.DiffResponse{}, nil
 		}
 		return diff(ctx, req)
@@ -75,12 +74,12 @@ func withRepair(provider p.Provider, env *Env) p.Provider {
 // changedInput describes an input from outside the stack file that differs from its applied value, or returns "". weir's
 // own programs, which are in ownDir, are exempt, because the applied versions are gone once weir is upgraded.
 func changedInput(was, now property.Map, ownDir string) string {
-	program := textAt(now, "binary") + textAt(now, "jar")
+	program := adapter.TextAt(now, "binary") + adapter.TextAt(now, "jar")
 	switch {
 	case differs(was, now, "digest") && !strings.HasPrefix(program, ownDir+string(filepath.Separator)):
 		return "its software, which a lock file, an archive or a JAR determines,"
-	case textAt(now, "tls", "authority") != "" && (differs(was, now, authorityKey, "certificate") || differs(was, now, "chain")):
-		return "the CA in " + textAt(now, "tls", "authority")
+	case adapter.TextAt(now, "tls", "authority") != "" && (differs(was, now, authorityKey, "certificate") || differs(was, now, "chain")):
+		return "the CA in " + adapter.TextAt(now, "tls", "authority")
 	case differs(was, now, "secrets"), differs(was, now, "secret"), differs(was, now, "password"):
 		return "the value of a secret reference"
 	}
@@ -88,10 +87,10 @@ func changedInput(was, now property.Map, ownDir string) string {
 }
 
 // skips reports whether the repair leaves a resource as it is.
-func (r *Repair) skips(req p.DiffRequest) bool {
+func (r *Repair) skips(req p.DiffRequest, d descriptor) bool {
 	kind := req.Urn.Type().Name()
-	if !r.CertificatesOnly { // a topic that could not be described may be missing
-		return kind == "Topic" && r.keepsTopic(textAt(req.Inputs, "name")) && req.State.Get("unreachable").IsNull()
+	if !r.CertificatesOnly {
+		return d.keptByRepair != nil && d.keptByRepair(req)
 	}
 	due, other := classifyDrift(req.State)
 	if !due && !differs(req.State, req.Inputs, certificatesKey) && !differs(req.State, req.Inputs, "login", "certificate") && !differs(req.State, req.Inputs, "login", "identity") {
@@ -110,7 +109,7 @@ const maxListedDrift = 3
 func classifyDrift(state property.Map) (due bool, other []string) {
 	if machines := state.Get("machines"); machines.IsMap() {
 		for name := range machines.AsMap().AllStable {
-			if textAt(state, "machines", name, "unreachable") != "" {
+			if adapter.TextAt(state, "machines", name, "unreachable") != "" {
 				other = append(other, name+" is unreachable")
 			}
 		}
@@ -118,7 +117,7 @@ func classifyDrift(state property.Map) (due bool, other []string) {
 	if drift := state.Get("drift"); drift.IsMap() {
 		for name, differences := range drift.AsMap().AllStable {
 			for _, value := range differences.AsArray().All {
-				field := func(name string) string { return textAt(value.AsMap(), name) }
+				field := func(name string) string { return adapter.TextAt(value.AsMap(), name) }
 				d := machine.Difference{Kind: field("kind"), Target: field("target"), Found: field("found"), Expected: field("expected")}
 				if d.OnlyCertificate() {
 					due = true
@@ -131,28 +130,9 @@ func classifyDrift(state property.Map) (due bool, other []string) {
 	return due, other
 }
 
-// valueAt returns a nested property, which is null if it is missing.
-func valueAt(m property.Map, path ...string) property.Value {
-	v := property.New(m)
-	for _, key := range path {
-		if !v.IsMap() {
-			return property.Value{}
-		}
-		v = v.AsMap().Get(key)
-	}
-	return v
-}
-
-func textAt(m property.Map, path ...string) string {
-	if v := valueAt(m, path...); v.IsString() {
-		return v.AsString()
-	}
-	return ""
-}
-
 // differs reports whether a nested string, or a map of them, is known in both versions and has different values.
 func differs(was, now property.Map, path ...string) bool {
-	a, b := valueAt(was, path...), valueAt(now, path...)
+	a, b := adapter.ValueAt(was, path...), adapter.ValueAt(now, path...)
 	if a.IsMap() && b.IsMap() {
 		for key := range b.AsMap().All {
 			if differs(a.AsMap(), b.AsMap(), key) {
@@ -161,17 +141,4 @@ func differs(was, now property.Map, path ...string) bool {
 		}
 	}
 	return a.IsString() && b.IsString() && a.AsString() != b.AsString()
-}
-
-// keptByRepair reports whether a repair must not change a topic, because it exists. The refresh does not know that if the
-// brokers were down, or if the topic was created again after an earlier refresh.
-func (t Topic) keptByRepair(ctx context.Context, a TopicArgs) (bool, error) {
-	if !t.env.Repair.keepsTopic(a.Name) {
-		return false, nil
-	}
-	_, err := t.describe(ctx, a)
-	if errors.Is(err, kafka.ErrNoTopic) {
-		return false, nil
-	}
-	return err == nil, err
 }

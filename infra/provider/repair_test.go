@@ -8,6 +8,8 @@ import (
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi/sdk/v3/go/common/resource"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
+
+	"weir/infra/provider/internal/update"
 )
 
 func propertiesFromJSON(t *testing.T, text string) property.Map {
@@ -73,7 +75,7 @@ func TestRepair_SkipsResources(t *testing.T) {
 		skipped := c.repair.skips(p.DiffRequest{
 			Urn:   resource.URN("urn:pulumi:prod::weir::weir:index:" + c.kind + "::x"),
 			State: propertiesFromJSON(t, c.state), Inputs: propertiesFromJSON(t, strings.ReplaceAll(c.state, "X", "Y")),
-		})
+		}, registered(t, &Env{Options: Options{Repair: &c.repair}}).kinds[update.Kind(c.kind)])
 		if skipped != c.skipped || blocked != c.blocked {
 			t.Errorf("%+v: skipped %t, blocked %t", c, skipped, blocked)
 		}

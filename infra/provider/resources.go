@@ -2,89 +2,83 @@ package provider
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi-go-provider/infer"
+	"github.com/pulumi/pulumi/sdk/v3/go/common/resource"
 
+	"weir/infra/provider/internal/adapter"
 	"weir/infra/provider/internal/lifecycle"
+	"weir/infra/provider/internal/update"
 )
 
-// descriptor describes one of the provider's resource types. A test checks that the descriptors match the
-// resources in package provision/component/catalog.
+// descriptor describes a resource type. Each type returns its own, in its file.
 type descriptor struct {
-	// kind is the last part of the type's token.
-	kind  string
-	build func(*Env) infer.InferredResource
-	// secrets lists the resource's inputs that are always secret, apart from the connection settings.
-	secrets []string
-	// singleInstance makes the engine delete the resource before it creates a replacement. Two instances of a job
-	// would produce or count the same messages twice.
-	singleInstance bool
+	resource infer.InferredResource
+	traits   adapter.Traits
+	rules    update.Rules
+	// secrets lists the inputs that are always secret, apart from the connection settings.
+	secrets adapter.SecretKeys
+	// keptByRepair, if set, reports whether a repair leaves a resource as it is.
+	keptByRepair func(p.DiffRequest) bool
+	// removalWarnings replaces [deleteDataWarning].
+	removalWarnings func(context.Context, p.CheckRequest) []string
 }
 
-// descriptors returns all resource types.
-func descriptors() []descriptor {
-	return []descriptor{
-		{kind: "Machine", build: inferFrom(func(env *Env) *Machine { return &Machine{env} })},
-		{kind: "Instances", build: inferFrom(func(env *Env) *Instances { return &Instances{env} })},
-		{kind: "Preflight", build: inferFrom(func(env *Env) *Preflight { return &Preflight{env} })},
-		{kind: "Host", build: inferFrom(newHost)},
-		{kind: "ZooKeeper", build: inferFrom(newZooKeeper)},
-		{kind: "Kafka", build: inferFrom(newKafka)},
-		{kind: "Topic", build: inferFrom(func(env *Env) *Topic { return &Topic{env} })},
-		{kind: "User", build: inferFrom(func(env *Env) *User { return &User{env} })},
-		{kind: "Job", build: inferFrom(newJob), singleInstance: true},
-		{kind: "Hdfs", build: inferFrom(newHdfs)},
-		{kind: "Spark", build: inferFrom(newSpark), secrets: secretsOf[SparkArgs]()},
-		{kind: "SparkJob", build: inferFrom(newSparkJob), singleInstance: true},
-		{kind: "Connect", build: inferFrom(newConnect)},
-		{kind: "Connectors", build: inferFrom(func(env *Env) *Connectors { return &Connectors{env} }), singleInstance: true},
-		{kind: "Metrics", build: inferFrom(newMetrics)},
-		{kind: "Monitoring", build: inferFrom(newMonitoring)},
-		{kind: "Rebalance", build: inferFrom(func(env *Env) *Rebalance { return &Rebalance{env} })},
-		{kind: "Verification", build: inferFrom(func(env *Env) *Verification { return &Verification{env} })},
+// descriptors holds all resource types. A test checks that they match package provision/component/catalog.
+type descriptors map[update.Kind]descriptor
+
+// register builds the resource types, and starts the state of an update.
+func (e *Env) register() error {
+	rules := map[update.Kind]update.Rules{}
+	e.kinds = descriptors{}
+	for _, r := range []interface{ descriptor() descriptor }{
+		Machine{e}, Instances{e}, Preflight{e}, newHost(e), newZooKeeper(e), newKafka(e), Topic{e}, User{e}, newJob(e), newHdfs(e),
+		newSpark(e), newSparkJob(e), newConnect(e), Connectors{e}, newMetrics(e), newMonitoring(e), Rebalance{e}, Verification{e},
+	} {
+		d := r.descriptor()
+		token, err := d.resource.GetToken()
+		if err != nil {
+			return err
+		}
+		kind := update.Kind(token.Name())
+		e.kinds[kind], rules[kind] = d, d.rules
 	}
+	e.update = update.New(rules)
+	return nil
 }
 
-// inferFrom returns a function that infers a resource from the Go type that newResource returns.
-func inferFrom[R infer.CustomResource[I, O], I, O any](newResource func(*Env) R) func(*Env) infer.InferredResource {
-	return func(env *Env) infer.InferredResource { return infer.Resource(newResource(env)) }
-}
+func (all descriptors) of(urn resource.URN) descriptor { return all[update.KindOf(urn)] }
 
-// resources builds all resource types from env.
-func resources(env *Env) (all []infer.InferredResource) {
-	for _, d := range descriptors() {
-		all = append(all, d.build(env))
+func (all descriptors) traits(urn resource.URN) adapter.Traits { return all.of(urn).traits }
+
+func (all descriptors) resources() (list []infer.InferredResource) {
+	for _, kind := range slices.Sorted(maps.Keys(all)) {
+		list = append(list, all[kind].resource)
 	}
-	return all
+	return list
 }
 
-// secretInputs returns the names of the inputs that are always secret.
-func secretInputs() []string {
-	keys := secretsOf[lifecycle.Connection]()
-	for _, d := range descriptors() {
+func (all descriptors) secrets() adapter.SecretKeys {
+	keys := adapter.SecretsOf[lifecycle.Connection]()
+	for _, d := range all {
 		keys = append(keys, d.secrets...)
 	}
 	return keys
 }
 
-// isSingleInstance reports whether a resource must be deleted before its replacement is created.
-func isSingleInstance(kind string) bool {
-	return slices.ContainsFunc(descriptors(), func(d descriptor) bool { return d.kind == kind && d.singleInstance })
+// installed describes a component that a replacement adopts, if it has one of the same machines.
+func installed(r infer.InferredResource, identity ...string) descriptor {
+	return descriptor{resource: r, rules: update.Rules{Identity: identity, Locations: update.ByMachine}}
 }
 
-// isRecreated reports whether deleteBeforeReplace really removes a resource's object. That reinstalls a job, and gives a container
-// an empty disk. For any other resource, it would cause an outage or lose data, so the replacement adopts the object.
-func isRecreated(kind string) bool { return kind == "Machine" || isSingleInstance(kind) }
-
-// withDeleteBeforeReplace makes the engine delete a single-instance resource before creating its replacement.
-func withDeleteBeforeReplace(provider p.Provider) p.Provider {
-	diff := provider.Diff
-	provider.Diff = func(ctx context.Context, req p.DiffRequest) (p.DiffResponse, error) {
-		res, err := diff(ctx, req)
-		res.DeleteBeforeReplace = isSingleInstance(req.Urn.Type().Name().String())
-		return res, err
+// singleInstance describes a resource that is removed before its replacement starts, because two instances would produce or count
+// the same records twice.
+func singleInstance(r infer.InferredResource, identity ...string) descriptor {
+	return descriptor{
+		resource: r, traits: adapter.Traits{DeleteBeforeReplace: true},
+		rules: update.Rules{Identity: identity, Locations: update.ByRoute, Recreated: true},
 	}
-	return provider
 }

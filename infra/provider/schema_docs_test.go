@@ -9,13 +9,15 @@ import (
 	"testing"
 
 	pschema "github.com/pulumi/pulumi/pkg/v3/codegen/schema"
+
+	"weir/infra/provider/internal/adapter"
 )
 
 // addConfig adds the provider's configuration, which infer does not know.
 func addConfig(pkg *pschema.PackageSpec, config *commented) {
 	keys := map[string]pschema.PropertySpec{}
 	for key, text := range config.fields {
-		keys[key] = pschema.PropertySpec{TypeSpec: stringType, Description: text, Secret: slices.Contains(secretsOf[Config](), key)}
+		keys[key] = pschema.PropertySpec{TypeSpec: stringType, Description: text, Secret: slices.Contains(adapter.SecretsOf[Config](), key)}
 	}
 	pkg.Config.Variables = keys
 	pkg.Provider = &pschema.ResourceSpec{InputProperties: keys}

@@ -27,7 +27,7 @@ import (
 	pschema "github.com/pulumi/pulumi/pkg/v3/codegen/schema"
 )
 
-var update = flag.Bool("update", false, "rewrite the schema")
+var rewrite = flag.Bool("update", false, "rewrite the schema")
 
 // schemaFile is the schema that programs are written against. sumFile holds the checksum of the schema that the
 // typed SDK was generated from.
@@ -184,7 +184,7 @@ func TestSchemaIsUpToDate(t *testing.T) {
 	if err := encoder.Encode(pkg); err != nil {
 		t.Fatal(err)
 	}
-	if *update {
+	if *rewrite {
 		if err := os.WriteFile(schemaFile, got.Bytes(), 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -196,7 +196,7 @@ func TestSchemaIsUpToDate(t *testing.T) {
 }
 
 func TestGeneratedSDK_MatchesSchema(t *testing.T) {
-	if *update {
+	if *rewrite {
 		t.Skip("the generator runs next")
 	}
 	got, err := os.ReadFile(sumFile)

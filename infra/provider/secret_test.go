@@ -8,9 +8,11 @@ import (
 	"testing"
 
 	p "github.com/pulumi/pulumi-go-provider"
+	"github.com/pulumi/pulumi/sdk/v3/go/common/resource"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 
+	"weir/infra/provider/internal/adapter"
 	"weir/infra/provider/internal/lifecycle"
 	"weir/infra/weir"
 )
@@ -132,9 +134,9 @@ func TestDiff_IgnoresSSHCredentials(t *testing.T) {
 		way := property.New(property.NewMap(object{"address": text(address), "privateKeyFile": text(key), "user": text("root")}))
 		return property.NewMap(object{"brokers": list(property.New(property.NewMap(object{"connection": way})))})
 	}
-	compares := ignoreLogins(p.Provider{Diff: func(_ context.Context, req p.DiffRequest) (p.DiffResponse, error) {
+	compares := adapter.WithDiff(p.Provider{Diff: func(_ context.Context, req p.DiffRequest) (p.DiffResponse, error) {
 		return p.DiffResponse{HasChanges: !property.New(req.OldInputs).Equals(property.New(req.Inputs))}, nil
-	}})
+	}}, func(resource.URN) adapter.Traits { return adapter.Traits{} }, true)
 	for _, c := range []struct {
 		now     property.Map
 		changes bool

@@ -4,7 +4,10 @@ import (
 	"context"
 	"crypto/rand"
 
+	"github.com/pulumi/pulumi-go-provider/infer"
+
 	"weir/infra/internal/carry"
+	"weir/infra/provider/internal/adapter"
 	"weir/infra/provider/internal/lifecycle"
 	"weir/provision/fleet/departure"
 	"weir/provision/job"
@@ -30,6 +33,12 @@ func newSpark(env *Env) *Spark {
 		Certify: certifySpark, Certified: []string{secretKey},
 		Guard: env.guardWorkers,
 	}}
+}
+
+func (s *Spark) descriptor() descriptor {
+	d := installed(infer.Resource(s), "cluster")
+	d.secrets = adapter.SecretsOf[SparkArgs]()
+	return d
 }
 
 // SparkNode is a machine that Spark is installed on.
@@ -140,6 +149,10 @@ func newSparkJob(env *Env) *SparkJob {
 		Args:    func(s *SparkJobState) *SparkJobArgs { return &s.SparkJobArgs },
 		Certify: env.certifySparkJob,
 	}}
+}
+
+func (s *SparkJob) descriptor() descriptor {
+	return singleInstance(infer.Resource(s), "cluster", "name", "machine")
 }
 
 // SparkJobArgs holds the inputs of the SparkJob resource.

@@ -6,33 +6,79 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
+	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi-go-provider/infer"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
 	"weir/infra/internal/carry"
+	"weir/infra/provider/internal/adapter"
 	"weir/infra/provider/internal/lifecycle"
 	"weir/infra/provider/internal/recorder"
-	"weir/provision/fleet"
+	"weir/infra/provider/internal/update"
 	"weir/provision/kafka"
 	"weir/provision/kafka/client/adminpool"
 	"weir/provision/kafka/client/registry"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/data/expiry"
 	"weir/provision/kafka/data/internaltopic"
 	"weir/provision/kafka/data/topics"
 	"weir/provision/kafka/procedure"
-	"weir/provision/machine"
 	"weir/provision/message/hint"
 	"weir/provision/problem"
 	"weir/provision/remote"
-	"weir/provision/workstation/runlog"
 )
 
 // Topic is a Kafka topic. Deleting the resource deletes the topic and its messages only if deleteData was
 // already set.
 type Topic struct{ env *Env }
+
+const topicKind update.Kind = "Topic"
+
+// descriptor states when a topic changes and when it is deleted.
+//
+// It changes when its inputs differ from the state, into which a refresh reads the actual topic. A new name is another topic. A repair
+// only creates a missing topic, unless it is told to revert changes.
+//
+// It is deleted with its resource, unless another resource of the stack declares that name in the same cluster, or
+// [Topic.retentionReason] applies.
+func (t Topic) descriptor() descriptor {
+	return descriptor{
+		resource: infer.Resource(&t),
+		traits: adapter.Traits{
+			Import:  importTopic,
+			Batched: func(inputs property.Map) bool { return inputs.Get("zookeeper").IsNull() }, // old versions have no admin requests
+		},
+		rules: update.Rules{
+			Identity: []string{"name"}, Locations: update.ByBroker, ClusterID: t.env.clusterID,
+			ComparesClusters: func(state property.Map) bool {
+				return update.DeletesData(state) || adapter.TextAt(state, clusterIDKey) != ""
+			},
+			HandOver: func(_ context.Context, h update.Handover) (string, error) {
+				return "topic " + adapter.TextAt(h.Properties, "name") + " keeps its records", nil
+			},
+			Checked: t.env.warnOfDuplicate, Diff: t.diff,
+		},
+		keptByRepair: func(req p.DiffRequest) bool { // a topic that could not be described may be missing
+			return t.env.Repair.keepsTopic(adapter.TextAt(req.Inputs, "name")) && req.State.Get("unreachable").IsNull()
+		},
+		removalWarnings: t.removalWarnings,
+	}
+}
+
+// retentionReason returns the reason for keeping a topic that is no longer declared, or "" if the topic and its
+// messages will be deleted.
+func (t Topic) retentionReason(a TopicArgs) string {
+	notContainer := func(b BrokerRef) bool { return !value(b.Connection.Container) }
+	switch {
+	case !value(a.DeleteData):
+		return "deleteData was not set"
+	case internaltopic.Is(a.Name):
+		return "it is an internal topic"
+	case t.env.KeepData && slices.ContainsFunc(a.Brokers, notContainer):
+		return lifecycle.Unconfirmed
+	}
+	return ""
+}
 
 // TopicArgs holds the declared settings of a topic.
 type TopicArgs struct {
@@ -160,14 +206,18 @@ func (t Topic) validate(ctx context.Context, a TopicArgs, inputs property.Map) (
 // Create creates the topic, or adopts and updates an existing topic with the same name.
 func (t Topic) Create(ctx context.Context, req infer.CreateRequest[TopicArgs]) (infer.CreateResponse[TopicState], error) {
 	res := infer.CreateResponse[TopicState]{ID: req.Inputs.Name, Output: req.Inputs.applied()}
+	var err error
+	if res.Output.ClusterID, err = t.env.checkClientChange(ctx, req.Inputs, nil); err != nil {
+		return res, err
+	}
 	declared := t.declared(ctx, req.Inputs)
-	if was := predecessor[TopicState](ctx); was.Applied != nil && was.factorEdited(req.Inputs) {
+	if was := update.Predecessor[TopicState](ctx); was.Applied != nil && was.factorEdited(req.Inputs) {
 		declared.Reassigns = t.mayReassign(req.Inputs)
 	}
 	if req.DryRun {
 		return res, t.previewCreation(ctx, req.Inputs, declared)
 	}
-	err := t.ensure(ctx, req.Inputs, declared, true)
+	err = t.ensure(ctx, req.Inputs, declared, true)
 	if err != nil || !declared.Reassigns {
 		return res, err
 	}
@@ -180,6 +230,10 @@ func (t Topic) Create(ctx context.Context, req infer.CreateRequest[TopicArgs]) (
 // Update increases the partition count, and changes the topic's configs and replication factor.
 func (t Topic) Update(ctx context.Context, req infer.UpdateRequest[TopicArgs, TopicState]) (infer.UpdateResponse[TopicState], error) {
 	res := infer.UpdateResponse[TopicState]{Output: req.Inputs.applied()}
+	var err error
+	if res.Output.ClusterID, err = t.env.checkClientChange(ctx, req.Inputs, req.State.ClusterID); err != nil {
+		return res, err
+	}
 	declared := t.declared(ctx, req.Inputs)
 	declared.Applied = new(cmp.Or(req.State.Applied, req.State.shape()).topic(req.Inputs.Name))
 	declared.RequireConfirmation = declared.RequireConfirmation || value(req.State.RequireConfirmation) // one edit cannot also lift the protection
@@ -191,7 +245,7 @@ func (t Topic) Update(ctx context.Context, req infer.UpdateRequest[TopicArgs, To
 		t.env.explainNewBrokers(ctx, req.State.Brokers, req.Inputs.Brokers)
 		return res, t.previewChange(ctx, req.Inputs, declared, req.State.TopicArgs)
 	}
-	err := t.ensure(ctx, req.Inputs, declared, req.Inputs.Partitions != req.State.Partitions)
+	err = t.ensure(ctx, req.Inputs, declared, req.Inputs.Partitions != req.State.Partitions)
 	if err == nil && declared.Reassigns && (edited || req.State.ReplicationFactor != req.Inputs.ReplicationFactor) {
 		err = t.reassign(ctx, &res.Output)
 	} else if err != nil { // the next update must still recognize the edit
@@ -204,7 +258,7 @@ func (t Topic) Update(ctx context.Context, req infer.UpdateRequest[TopicArgs, To
 func (t Topic) declared(ctx context.Context, a TopicArgs) topics.Topic {
 	return topics.Topic{
 		Topic: a.topic(), KeepsFactor: value(a.KeepReplicationFactor), RequireConfirmation: value(a.RequireConfirmation), ExpireRecords: t.env.ExpireRecords,
-		Reassigns: t.env.Render == nil && t.mayReassign(a),
+		Reassigns: t.env.Driver == Ops && t.mayReassign(a),
 		Report:    recorder.StepReporter(ctx), Warn: func(text string) { recorder.Warn(ctx, text) },
 	}
 }
@@ -228,7 +282,7 @@ func (t Topic) ensure(ctx context.Context, a TopicArgs, declared topics.Topic, g
 		return err
 	}
 	if grows {
-		release, err := t.env.newPartitions.acquire(ctx, a.Partitions)
+		release, err := t.env.update.NewPartitions.Acquire(ctx, a.Partitions)
 		if err != nil {
 			return err
 		}
@@ -241,7 +295,15 @@ func (t Topic) ensure(ctx context.Context, a TopicArgs, declared topics.Topic, g
 // Read describes the topic. If no broker is reachable, it keeps the last known state.
 func (t Topic) Read(ctx context.Context, req infer.ReadRequest[TopicArgs, TopicState]) (infer.ReadResponse[TopicArgs, TopicState], error) {
 	a := req.Inputs
-	state := TopicState{Applied: req.State.Applied, Reassigning: req.State.Reassigning}
+	clusterID, err := t.env.checkClientRead(ctx, a, req.State.ClusterID)
+	if refresh := req.State.Applied != nil; err != nil && refresh { // it has the previous credentials, which may be revoked
+		cause, _ := hint.Split(hint.Message(err))
+		recorder.Warn(ctx, "the topic was not refreshed with the last update's credentials: "+cause)
+		return infer.ReadResponse[TopicArgs, TopicState](req), nil
+	} else if err != nil {
+		return infer.ReadResponse[TopicArgs, TopicState]{}, err
+	}
+	state := TopicState{ClusterID: clusterID, Applied: req.State.Applied, Reassigning: req.State.Reassigning}
 	if state.Applied == nil {
 		state.Applied = a.shape()
 	}
@@ -320,45 +382,9 @@ func (t Topic) Delete(ctx context.Context, req infer.DeleteRequest[TopicState]) 
 	return infer.DeleteResponse{}, err
 }
 
-// planCluster records a plan whose steps apply to the cluster rather than to a machine.
-func planCluster(ctx context.Context, plan runlog.Plan, unreachable *string, steps ...machine.Step) {
-	plan.Machines = []fleet.MachinePlan{{Plan: machine.Plan{Steps: steps}, Unreachable: value(unreachable)}}
-	recorder.Preview(ctx, plan)
-}
-
-// previewCreation records the plan for Create. The topic may already exist without being in the state, in which
-// case the plan updates it. If no broker is reachable, for example before the first ops up, the topic is
-// assumed to be new.
-func (t Topic) previewCreation(ctx context.Context, want TopicArgs, declared topics.Topic) error {
-	current, err := t.describe(ctx, want)
-	if err == nil {
-		found := want
-		found.Partitions, found.ReplicationFactor, found.Config = int(current.Partitions), int(current.ReplicationFactor), current.Config
-		return t.previewChange(ctx, want, declared, found)
-	}
-	t.redact(ctx, want)
-	var plan runlog.Plan
-	if !errors.Is(err, kafka.ErrNoTopic) {
-		plan.Note = "if the topic already exists, it will be adopted"
-	} else if err := t.checkCreate(ctx, want, declared); err != nil {
-		return err
-	}
-	planCluster(ctx, plan, nil, declared.CreateStep())
-	return ctx.Err()
-}
-
-func (t Topic) checkCreate(ctx context.Context, a TopicArgs, declared topics.Topic) error {
-	a.Brokers, _ = t.env.existingBrokers(a.Brokers)
-	admin, err := a.admin(ctx, t.env)
-	if err != nil {
-		return err
-	}
-	return declared.CheckCreate(ctx, admin)
-}
-
 // describe fetches the topic from the cluster. It fails without a request if the brokers do not exist yet.
 func (t Topic) describe(ctx context.Context, a TopicArgs) (kafka.Topic, error) {
-	if slices.Contains(lifecycle.UnknownInputs(ctx), "brokers") {
+	if slices.Contains(adapter.UnknownInputs(ctx), "brokers") {
 		return kafka.Topic{}, errors.New("the brokers are not known yet")
 	}
 	var newCluster bool
@@ -374,81 +400,6 @@ func (t Topic) describe(ctx context.Context, a TopicArgs) (kafka.Topic, error) {
 	return admin.Describe(describeCtx, a.Name)
 }
 
-// previewChange records the plan for Update, given the topic's freshly observed state. It returns an error if
-// Update would reject the change.
-func (t Topic) previewChange(ctx context.Context, want TopicArgs, declared topics.Topic, current TopicArgs) error {
-	t.redact(ctx, want)
-	if t.env.Repair.keepsTopic(want.Name) {
-		planCluster(ctx, runlog.Plan{}, current.Unreachable)
-		return nil
-	}
-	c := declared.Plan(current.topic())
-	expiries, err := t.previewExpiry(ctx, declared, current)
-	plan := runlog.Plan{Expiries: expiries}
-	if c.Partitions > 0 {
-		plan.Note = kafka.KeyRemappingWarning
-	}
-	if len(c.Refused) > 0 {
-		plan.Unknown = "the declared change cannot be applied to this topic; see the error for details"
-	}
-	if len(c.Later) > 0 && current.Unreachable == nil {
-		t.previewReassignment(ctx, want, current, &c.Later[0])
-	}
-	planCluster(ctx, plan, current.Unreachable, append(c.Steps, c.Later...)...)
-	if len(c.Refused) > 0 {
-		return errors.New(strings.Join(c.Refused, "; "))
-	}
-	return err
-}
-
-// previewExpiry queries the brokers as they are before the update. If that fails, it only warns, because the update may be
-// what starts them, and checks again.
-func (t Topic) previewExpiry(ctx context.Context, declared topics.Topic, current TopicArgs) ([]expiry.Expiry, error) {
-	if current.Unreachable != nil || slices.Contains(lifecycle.UnknownInputs(ctx), "config") {
-		return nil, nil
-	}
-	current.Brokers, _ = t.env.existingBrokers(current.Brokers)
-	var all []expiry.Expiry
-	admin, err := current.admin(ctx, t.env)
-	if err == nil {
-		all, err = declared.CheckExpiry(ctx, admin, current.topic(), &t.env.plannedRetention)
-	}
-	if err != nil && len(all) == 0 {
-		recorder.Warn(ctx, err.Error())
-		return nil, ctx.Err()
-	}
-	return all, err
-}
-
-// retentionReason returns the reason for keeping a topic that is no longer declared, or "" if the topic and its
-// messages will be deleted.
-func (t Topic) retentionReason(a TopicArgs) string {
-	notContainer := func(b BrokerRef) bool { return !value(b.Connection.Container) }
-	switch {
-	case !value(a.DeleteData):
-		return "deleteData was not set"
-	case internaltopic.Is(a.Name):
-		return "it is an internal topic"
-	case t.env.KeepData && slices.ContainsFunc(a.Brokers, notContainer):
-		return lifecycle.Unconfirmed
-	}
-	return ""
-}
-
-// planRemoval records the plan for Delete.
-func (t Topic) planRemoval(ctx context.Context, a TopicArgs) {
-	t.redact(ctx, a)
-	if reason := t.retentionReason(a); reason != "" {
-		planCluster(ctx, runlog.Plan{Removal: true, Note: "the topic and its records are kept: " + reason}, a.Unreachable)
-		return
-	}
-	plan := runlog.Plan{Removal: true}
-	if v := kafka.VersionOrDefault(valueOr(a.KafkaVersion, kafka.DefaultVersion)); !v.Features.Has(kafka.TopicDeletion) {
-		plan.Note = "Kafka " + v.Name + " deletes topics only if delete.topic.enable is true"
-	}
-	planCluster(ctx, plan, a.Unreachable, t.declared(ctx, a).DeleteStep())
-}
-
 // pendingDeletionWarning returns a warning for a topic that was marked for deletion before it was declared. The
 // suggested command pipes its input, because the ZooKeeper 3.4.6 shell ignores a command passed as an argument
 // (ZOOKEEPER-1897).
@@ -460,4 +411,17 @@ func (t TopicArgs) pendingDeletionWarning(mark string) string {
 
 func (t Topic) redact(ctx context.Context, a TopicArgs) {
 	redactBrokers(recorder.From(ctx), a.Brokers)
+}
+
+// keptByRepair reports whether a repair must not change a topic, because it exists. The refresh does not know that if the
+// brokers were down, or if the topic was created again after an earlier refresh.
+func (t Topic) keptByRepair(ctx context.Context, a TopicArgs) (bool, error) {
+	if !t.env.Repair.keepsTopic(a.Name) {
+		return false, nil
+	}
+	_, err := t.describe(ctx, a)
+	if errors.Is(err, kafka.ErrNoTopic) {
+		return false, nil
+	}
+	return err == nil, err
 }

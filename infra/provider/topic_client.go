@@ -4,12 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	p "github.com/pulumi/pulumi-go-provider"
+	"github.com/pulumi/pulumi-go-provider/infer"
 	"github.com/pulumi/pulumi/sdk/v3/go/common/resource"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
-	"weir/infra/provider/internal/recorder"
+	"weir/infra/provider/internal/adapter"
+	"weir/infra/provider/internal/update"
+	"weir/provision/kafka"
 	"weir/provision/kafka/client/appclient"
 	"weir/provision/message/hint"
 	"weir/provision/remote"
@@ -19,7 +23,7 @@ const clusterIDKey = "clusterId"
 
 // usesClient reports whether a resource is a topic that the provider manages with its [Config].
 func usesClient(urn resource.URN, properties property.Map) bool {
-	return urn.Type().Name() == "Topic" && listsNoBrokers(properties)
+	return update.KindOf(urn) == topicKind && listsNoBrokers(properties)
 }
 
 func listsNoBrokers(properties property.Map) bool {
@@ -27,88 +31,71 @@ func listsNoBrokers(properties property.Map) bool {
 	return brokers.IsNull() || brokers.IsArray() && brokers.AsArray().Len() == 0
 }
 
-// withClientTopics checks the permissions and the cluster's identity before each operation on such a topic, and records that
-// identity. The configuration can be pointed at another cluster that has a topic with the same name.
-func withClientTopics(provider p.Provider, env *Env) p.Provider {
-	diff, read, create, update := provider.Diff, provider.Read, provider.Create, provider.Update
-	provider.Diff = func(ctx context.Context, req p.DiffRequest) (p.DiffResponse, error) {
-		// A refresh also diffs, without a Check and with the last update's configuration.
-		if _, checked := env.awaitsCreation.Load(req.Urn); checked && usesClient(req.Urn, req.Inputs) {
-			if _, err := env.clientFor(ctx, req.Urn, req.State); err != nil {
-				return p.DiffResponse{}, err
-			}
+// diff also checks the cluster's identity, because the configuration can be pointed at another cluster that has a topic with the same name.
+func (t Topic) diff(ctx context.Context, req p.DiffRequest, compare update.Diff) (p.DiffResponse, error) {
+	if listsNoBrokers(req.Inputs) {
+		if _, err := t.env.clientIn(ctx, adapter.TextAt(req.State, clusterIDKey)); err != nil {
+			return p.DiffResponse{}, err
 		}
-		return diff(ctx, req)
 	}
-	provider.Read = func(ctx context.Context, req p.ReadRequest) (res p.ReadResponse, err error) {
-		if !usesClient(req.Urn, req.Inputs) {
-			return read(ctx, req)
-		}
-		client, err := env.clientFor(ctx, req.Urn, req.Properties)
-		if err == nil { // without Describe, the topic would appear to be deleted
-			err = client.Require(ctx, req.ID, "DescribeConfigs")
-		}
-		if refresh := req.Properties.Get("applied").IsMap(); err != nil && refresh { // it has the previous credentials, which may be revoked
-			cause, _ := hint.Split(hint.Message(err))
-			recorder.Warn(ctx, "the topic was not refreshed with the last update's credentials: "+cause)
-			return p.ReadResponse{ID: req.ID, Inputs: req.Inputs, Properties: req.Properties}, nil
-		} else if err != nil {
-			return res, err
-		}
-		res, err = read(ctx, req)
-		res.Properties = withClusterID(res.Properties, client)
-		return res, err
-	}
-	provider.Create = func(ctx context.Context, req p.CreateRequest) (res p.CreateResponse, err error) {
-		client, err := env.checkClientChange(ctx, req.Urn, req.Properties, property.Map{})
-		if err == nil {
-			res, err = create(ctx, req)
-		}
-		res.Properties = withClusterID(res.Properties, client)
-		return res, err
-	}
-	provider.Update = func(ctx context.Context, req p.UpdateRequest) (res p.UpdateResponse, err error) {
-		client, err := env.checkClientChange(ctx, req.Urn, req.Inputs, req.State)
-		if err == nil {
-			res, err = update(ctx, req)
-		}
-		res.Properties = withClusterID(res.Properties, client)
-		return res, err
-	}
-	return provider
+	return compare(ctx, req)
 }
 
-func withClusterID(state property.Map, client *appclient.Client) property.Map {
-	if client == nil || state.Len() == 0 {
-		return state
+// WireDependencies keeps the cluster id known in a preview.
+func (Topic) WireDependencies(f infer.FieldSelector, _ *TopicArgs, state *TopicState) {
+	f.OutputField(&state.ClusterID).AlwaysKnown()
+}
+
+// importTopic reads a topic by its name.
+func importTopic(ctx context.Context, req p.ReadRequest, read adapter.Read) (p.ReadResponse, error) {
+	if problems := kafka.ValidateTopic(kafka.Topic{Name: req.ID, Partitions: 1, ReplicationFactor: 1}, 1, kafka.Newest); len(problems) > 0 {
+		return p.ReadResponse{}, errors.New(problems[0].Message)
 	}
-	return state.Set(clusterIDKey, property.New(client.ClusterID))
+	req.Inputs = property.NewMap(map[string]property.Value{"name": property.New(req.ID), "partitions": property.New(0.0), "replicationFactor": property.New(0.0)})
+	req.Properties = req.Inputs
+	res, err := read(ctx, req)
+	if reason := adapter.TextAt(res.Inputs, "unreachable"); reason != "" {
+		return p.ReadResponse{}, errors.New(reason)
+	} else if err == nil && res.ID == "" { // the engine would import the zero values that infer adds
+		return p.ReadResponse{}, fmt.Errorf("topic %s does not exist", req.ID)
+	}
+	return res, err
 }
 
-// clientFor returns the configured client, if it is connected to the cluster that a topic's state records.
-func (e *Env) clientFor(ctx context.Context, urn resource.URN, state property.Map) (*appclient.Client, error) {
-	return e.clientIn(ctx, textAt(state, clusterIDKey), remote.Quote(string(urn)))
-}
-
-func (e *Env) clientIn(ctx context.Context, clusterID, urn string) (*appclient.Client, error) {
+// clientIn returns the configured client, if it is connected to the cluster that a topic's state records. clusterID can be empty.
+func (e *Env) clientIn(ctx context.Context, clusterID string) (*appclient.Client, error) {
 	client, err := e.client.get(ctx)
 	if err == nil && clusterID != "" && clusterID != client.ClusterID {
 		return nil, hint.Wrap(fmt.Errorf("the topic is in cluster %s, but the provider connects to cluster %s", clusterID, remote.Plain(client.ClusterID)),
-			"correct the provider's configuration; to forget the topic without deleting it, run: pulumi state delete %s", urn)
+			"correct the provider's configuration; to forget the topic without deleting it, run: pulumi state delete %s", remote.Quote(string(update.URN(ctx))))
 	}
 	return client, err
 }
 
-// checkClientChange returns nil for a resource that does not use the client.
-func (e *Env) checkClientChange(ctx context.Context, urn resource.URN, inputs, state property.Map) (*appclient.Client, error) {
-	if !usesClient(urn, inputs) {
+// checkClientRead returns the cluster id to record, or nil for a topic that lists its brokers.
+func (e *Env) checkClientRead(ctx context.Context, a TopicArgs, recorded *string) (clusterID *string, err error) {
+	if len(a.Brokers) > 0 {
 		return nil, nil
 	}
-	client, err := e.clientFor(ctx, urn, state)
-	if err != nil || property.New(inputs).HasComputed() {
-		return client, err
+	client, err := e.clientIn(ctx, value(recorded))
+	if err != nil {
+		return nil, err
 	}
-	a := decodeLeniently[TopicArgs](inputs)
+	return &client.ClusterID, client.Require(ctx, a.Name, "DescribeConfigs") // without Describe, the topic would appear to be deleted
+}
+
+// checkClientChange is like checkClientRead for a creation or an update.
+func (e *Env) checkClientChange(ctx context.Context, a TopicArgs, recorded *string) (clusterID *string, err error) {
+	unknown := adapter.UnknownInputs(ctx)
+	if len(a.Brokers) > 0 || slices.Contains(unknown, "brokers") {
+		return nil, nil
+	}
+	client, err := e.clientIn(ctx, value(recorded))
+	if err != nil {
+		return nil, err
+	} else if len(unknown) > 0 {
+		return &client.ClusterID, nil
+	}
 	if err := client.CheckApply(ctx, a.topic()); err != nil {
 		return nil, err
 	}
@@ -116,7 +103,7 @@ func (e *Env) checkClientChange(ctx context.Context, urn resource.URN, inputs, s
 		return nil, hint.Wrap(fmt.Errorf("topic %s has replication factor %d, which a client cannot change", a.Name, current.ReplicationFactor),
 			"declare that value, or ask the cluster's operator to reassign the topic first")
 	}
-	return client, nil
+	return &client.ClusterID, nil
 }
 
 // checkClientDeletion runs before a deletion unsets the topic's retention.
@@ -126,7 +113,7 @@ func (e *Env) checkClientDeletion(ctx context.Context, state TopicState) error {
 	} else if value(state.ClusterID) == "" {
 		return errors.New("the topic was not deleted, because its state records no cluster id")
 	}
-	client, err := e.clientIn(ctx, *state.ClusterID, "URN")
+	client, err := e.clientIn(ctx, *state.ClusterID)
 	if err != nil {
 		return hint.Wrap(err, "pulumi destroy uses the last update's credentials unless you pass --run-program")
 	}

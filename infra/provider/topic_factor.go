@@ -53,10 +53,10 @@ func (t Topic) changeFactor(ctx context.Context, a TopicArgs) error {
 	if err != nil {
 		return err
 	}
-	t.env.moves.add(admin, a.Name, a.ReplicationFactor)
+	t.env.update.Moves.Add(admin, a.Name, a.ReplicationFactor)
 	return t.env.move(ctx, run, func(run reassign.Run) (reassign.Document, reassign.Planner, error) {
 		factors := map[string]int{a.Name: a.ReplicationFactor}
-		maps.Copy(factors, t.env.moves.take(admin))
+		maps.Copy(factors, t.env.update.Moves.Take(admin))
 		return once(run.PlanFactors(ctx, factors))
 	})
 }
@@ -65,7 +65,7 @@ func (t Topic) changeFactor(ctx context.Context, a TopicArgs) error {
 // Kafka resource of the same program, or else from the metadata.
 func (t Topic) moves(ctx context.Context, admin *cluster.Admin, a TopicArgs) (reassign.Run, error) {
 	declared := []inventory.Topic{{Name: a.Name, Config: a.Config}}
-	if k := t.env.update.brokersBehind(a.Brokers[0]); k != nil {
+	if k := t.env.brokersBehind(a.Brokers[0]); k != nil {
 		run, err := t.env.brokerMoves(ctx, k, k)
 		if err == nil {
 			run.Rate, run.Session.Cluster.Topics = reassign.DefaultThrottle, declared
@@ -97,7 +97,7 @@ func (t Topic) previewReassignment(ctx context.Context, want, current TopicArgs,
 	if want.ReplicationFactor > current.ReplicationFactor && current.ReplicationFactor < want.topic().MinISR(2) { // weir's default for three brokers
 		recorder.Warn(ctx, "a partition of "+want.Name+" will reject writes while it is copied, if it has fewer replicas than min.insync.replicas")
 	}
-	if recorder.UnderCLI(ctx) {
+	if t.env.Driver == PulumiCLI {
 		recorder.Warn(ctx, "the update changes topic "+want.Name+" from "+step.Detail)
 	}
 }

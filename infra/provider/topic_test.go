@@ -19,7 +19,6 @@ import (
 	"weir/provision/fleet"
 	"weir/provision/kafka/data/expiry"
 	"weir/provision/kafka/kafkatest"
-	"weir/provision/message/hint"
 	"weir/provision/remote"
 	"weir/provision/workstation/consent"
 )
@@ -109,7 +108,7 @@ func TestTopicUpdate_PulumiReassignsOnlyAfterAnEdit(t *testing.T) {
 		"manual change":         {applied: 3, refused: true},
 	} {
 		plans := filepath.Join(t.TempDir(), "plans")
-		env := &Env{Fleet: &fleet.Fleet{Pool: remote.NewPool()}, Runs: &Runs{Plans: plans}, Render: func(text string, _ hint.Target) string { return text }}
+		env := &Env{Fleet: &fleet.Fleet{Pool: remote.NewPool()}, Runs: &Runs{Plans: plans}, Driver: PulumiCLI, CLI: plainCLI}
 		defer env.Close()
 		state := current.Set("applied", property.New(object{"partitions": current.Get("partitions"), "replicationFactor": property.New(c.applied)}))
 		grown := current.Set("replicationFactor", property.New(3.0)).Set("keepReplicationFactor", property.New(c.keep))

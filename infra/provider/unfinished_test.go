@@ -264,7 +264,7 @@ func TestInspectEach_CoversPreviousStates(t *testing.T) {
 	m := startJobHost(t, "m1")
 	pool := remote.NewPool()
 	t.Cleanup(func() { pool.Close() })
-	env := &Env{Fleet: &fleet.Fleet{Pool: pool}}
+	env := registered(t, &Env{Fleet: &fleet.Fleet{Pool: pool}})
 	having := func(path string, host remote.Host) lifecycle.Targets {
 		return lifecycle.Targets{"m1": {Host: host, State: machine.State{
 			Cluster: "test", Component: "kafka", Machine: "m1",

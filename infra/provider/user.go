@@ -9,9 +9,12 @@ import (
 
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi-go-provider/infer"
+	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
+	"weir/infra/provider/internal/adapter"
 	"weir/infra/provider/internal/lifecycle"
 	"weir/infra/provider/internal/recorder"
+	"weir/infra/provider/internal/update"
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
 	"weir/provision/kafka/client/adminapi"
@@ -24,6 +27,17 @@ import (
 // User is a user of a secured cluster, with its password and ACLs. Manually added ACLs are kept until the user
 // is removed.
 type User struct{ env *Env }
+
+const userKind update.Kind = "User"
+
+func (u User) descriptor() descriptor {
+	return descriptor{resource: infer.Resource(&u), rules: update.Rules{
+		Identity: []string{"name"}, Locations: update.ByBroker,
+		ClusterID: u.env.clusterID, ComparesClusters: func(property.Map) bool { return true },
+		Detail:   func(inputs property.Map) any { return adapter.Decode[UserArgs](inputs).grant() },
+		HandOver: u.handOver, Checked: u.env.warnOfDuplicate,
+	}}
+}
 
 // UserArgs holds the inputs of the User resource.
 type UserArgs struct {
@@ -285,7 +299,7 @@ func (u User) redact(ctx context.Context, a UserArgs, l *UserLogin) {
 // unknown. Before the first ops up, the user is assumed to be new.
 func (u User) preview(ctx context.Context, a UserArgs, previous UserState) error {
 	u.redact(ctx, a, previous.Login)
-	if slices.Contains(lifecycle.UnknownInputs(ctx), "brokers") {
+	if slices.Contains(adapter.UnknownInputs(ctx), "brokers") {
 		planCluster(ctx, runlog.Plan{Unknown: lifecycle.UnknownPlan}, nil)
 		return nil
 	}
@@ -338,7 +352,7 @@ func (u User) describe(ctx context.Context, a UserArgs) (user users.User, curren
 // Create creates the user, or adopts an existing user with the same name.
 func (u User) Create(ctx context.Context, req infer.CreateRequest[UserArgs]) (infer.CreateResponse[UserState], error) {
 	res := infer.CreateResponse[UserState]{ID: req.Inputs.Name, Output: UserState{UserArgs: req.Inputs}}
-	inherited := predecessor[UserState](ctx).inheritedBy(req.Inputs)
+	inherited := update.Predecessor[UserState](ctx).inheritedBy(req.Inputs)
 	if req.DryRun {
 		return res, u.preview(ctx, req.Inputs, inherited)
 	}
@@ -357,6 +371,19 @@ func (s UserState) inheritedBy(a UserArgs) UserState {
 		inherited.Applied = s.Applied.within(both)
 	}
 	return inherited
+}
+
+func (u User) handOver(ctx context.Context, h update.Handover) (string, error) {
+	var declared *UserGrant
+	for _, c := range h.Successors {
+		grant, err := update.DetailOf[UserGrant](c)
+		if err != nil {
+			return "", err
+		}
+		declared = declared.union(&grant)
+	}
+	old := adapter.Decode[UserState](h.Properties)
+	return "user " + old.Name + " keeps its passwords and its declared ACLs", u.revokeUndeclared(ctx, old, declared)
 }
 
 // revokeUndeclared removes the ACLs and quotas of a deleted resource that its successors do not declare.
@@ -383,7 +410,7 @@ func (u User) Update(ctx context.Context, req infer.UpdateRequest[UserArgs, User
 	if req.DryRun {
 		u.env.explainNewBrokers(ctx, req.State.Brokers, req.Inputs.Brokers)
 		state := UserState{UserArgs: req.Inputs} // a missing output is unknown in a preview
-		if u.declared(ctx, req.Inputs).KeepsLogin(req.State.stored()) && !slices.Contains(lifecycle.UnknownInputs(ctx), "password") {
+		if u.declared(ctx, req.Inputs).KeepsLogin(req.State.stored()) && !slices.Contains(adapter.UnknownInputs(ctx), "password") {
 			state.Login = req.State.Login
 		}
 		return infer.UpdateResponse[UserState]{Output: state}, u.preview(ctx, req.Inputs, req.State)

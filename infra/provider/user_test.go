@@ -77,7 +77,7 @@ func TestUser_Lifecycle_WithJVM(t *testing.T) {
 	b := kafkatest.StartSecured(t)
 	pool := remote.NewPool()
 	t.Cleanup(func() { _ = pool.Close() })
-	u := &userFixture{t: t, b: b, env: &Env{Fleet: &fleet.Fleet{Pool: pool}}}
+	u := &userFixture{t: t, b: b, env: registered(t, &Env{Fleet: &fleet.Fleet{Pool: pool}})}
 	_, port, _ := net.SplitHostPort(b.Passwords)
 	passwords, _ := strconv.Atoi(port)
 	version := "4.4.0"
@@ -239,7 +239,7 @@ func TestUserPreview_MarksConditionalPasswordCreation(t *testing.T) {
 		"containers not created yet":                 {false, nil, access.SCRAM512},
 	} {
 		t.Run(name, func(t *testing.T) {
-			env := &Env{Fleet: &fleet.Fleet{Pool: remote.NewPool()}}
+			env := registered(t, &Env{Fleet: &fleet.Fleet{Pool: remote.NewPool()}})
 			if !c.made {
 				env.containers.setPlan("127.0.0.1", lifecycle.PlanCreate)
 			}
@@ -262,7 +262,7 @@ func TestUserPreview_MarksConditionalPasswordCreation(t *testing.T) {
 // The brokers that already exist know the user, so adding a container must not make the user look new.
 func TestUserPreview_QueriesExistingBrokersWhileClusterGrows(t *testing.T) {
 	port, container := 9096, true
-	env := &Env{Fleet: &fleet.Fleet{Pool: remote.NewPool()}}
+	env := registered(t, &Env{Fleet: &fleet.Fleet{Pool: remote.NewPool()}})
 	env.containers.setPlan("127.0.0.2", lifecycle.PlanCreate)
 	hangsUp := brokertest.Listen(t, func([]byte) []byte { return nil })
 	file := filepath.Join(t.TempDir(), "plans")

@@ -8,16 +8,16 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi-go-provider/infer"
 	"github.com/pulumi/pulumi/sdk/v3/go/common/resource"
 
+	"weir/infra/provider/internal/adapter"
 	"weir/infra/provider/internal/lifecycle"
 	"weir/infra/provider/internal/recorder"
-	"weir/provision/component/catalog"
+	"weir/infra/provider/internal/update"
 	"weir/provision/inventory"
 	"weir/provision/kafka/client/adminapi"
 	"weir/provision/message/hint"
@@ -29,6 +29,10 @@ type Verifier func(ctx context.Context, c inventory.Cluster, logins map[string]a
 // Verification is the phase that ends an update with the checks of ops verify, if the update has changed the cluster or the last
 // checks failed.
 type Verification struct{ env *Env }
+
+func (v Verification) descriptor() descriptor {
+	return descriptor{resource: infer.Resource(&v), rules: update.Rules{Diff: v.diff}}
+}
 
 // VerificationArgs describes the cluster to check.
 type VerificationArgs struct {
@@ -59,15 +63,15 @@ func (v Verification) Update(ctx context.Context, req infer.UpdateRequest[Verifi
 	return infer.UpdateResponse[VerificationState]{Output: state}, err
 }
 
-func (v Verification) isDue(ctx context.Context, req p.DiffRequest) bool {
-	_, changed := v.env.update.changed.Load(scopeOf(ctx))
-	return textAt(req.State, "revision") != textAt(req.Inputs, "revision") || v.env.Verify != nil && (changed || textAt(req.State, "failedAt") != "")
+func (v Verification) diff(ctx context.Context, req p.DiffRequest, _ update.Diff) (p.DiffResponse, error) {
+	due := v.env.Driver == PulumiCLI && (v.env.update.Changed(ctx) || adapter.TextAt(req.State, "failedAt") != "")
+	return p.DiffResponse{HasChanges: due || adapter.TextAt(req.State, "revision") != adapter.TextAt(req.Inputs, "revision")}, nil
 }
 
 // run postpones a failure while topics or users have yet to be removed, because the engine would skip those removals.
 func (v Verification) run(ctx context.Context, a VerificationArgs, last VerificationState, preview bool) (VerificationState, error) {
 	state := VerificationState{VerificationArgs: a}
-	if preview || v.env.Verify == nil {
+	if preview || v.env.Driver == Ops {
 		state.FailedAt = last.FailedAt // ops may skip its checks
 		return state, nil
 	}
@@ -82,7 +86,7 @@ func (v Verification) run(ctx context.Context, a VerificationArgs, last Verifica
 	}
 	state.FailedAt = new(time.Now().UTC().Format(time.RFC3339))
 	if removed := v.removals(ctx, last); len(removed) > 0 && ctx.Err() == nil {
-		v.env.update.postponed.Store(scopeOf(ctx), &postponedChecks{cluster: c, awaited: removed})
+		v.postpone(ctx, c, removed)
 		recorder.Warn(ctx, "the cluster is not verified; the checks run again after the removal of topics and users")
 		return state, nil
 	}
@@ -94,14 +98,14 @@ func (v Verification) check(ctx context.Context, c inventory.Cluster) error {
 		return hint.Wrap(fmt.Errorf("the cluster is not as declared:\n  %s", strings.Join(deferred, "\n  ")), "check it with `ops doctor`, then run `ops up` again")
 	}
 	logins := map[string]adminapi.Login{}
-	for _, outputs := range inScope(ctx, &v.env.update.latest, "User") {
-		name, password := textAt(outputs, "name"), textAt(outputs, "login", "password")
+	for _, outputs := range v.env.update.Latest.InScope(ctx, userKind) {
+		name, password := adapter.TextAt(outputs, "name"), adapter.TextAt(outputs, "login", "password")
 		if password != "" && slices.ContainsFunc(c.Users, func(u inventory.User) bool { return u.Name == name }) {
-			logins[name] = adminapi.Login{User: name, Password: password, Mechanism: textAt(outputs, "login", "mechanism")}
+			logins[name] = adminapi.Login{User: name, Password: password, Mechanism: adapter.TextAt(outputs, "login", "mechanism")}
 		}
 	}
 	recorder.Status(ctx, "running the checks")
-	report, healthy, err := v.env.Verify(ctx, c, logins, func(text string) { recorder.Status(ctx, text) })
+	report, healthy, err := v.env.CLI.Verify(ctx, c, logins, func(text string) { recorder.Status(ctx, text) })
 	if err == nil && !healthy {
 		err = errors.New("the changes were applied, but the cluster failed its checks:\n" + report)
 	}
@@ -114,12 +118,12 @@ func (v Verification) check(ctx context.Context, c inventory.Cluster) error {
 
 // deferred describes the changes that the update has not completed.
 func (v Verification) deferred(ctx context.Context) (all []string) {
-	for _, r := range catalog.Resources() {
-		for urn, outputs := range inScope(ctx, &v.env.update.latest, r.Kind) {
-			if machines := slices.Sorted(maps.Keys(deferredMachines(outputs))); len(machines) > 0 {
-				all = append(all, fmt.Sprintf("the change of %s %s is deferred on %s", r.Kind, urn.Name(), strings.Join(machines, ", ")))
+	for kind := range v.env.kinds {
+		for urn, outputs := range v.env.update.Latest.InScope(ctx, kind) {
+			if machines := slices.Sorted(maps.Keys(update.DeferredMachines(outputs))); len(machines) > 0 {
+				all = append(all, fmt.Sprintf("the change of %s %s is deferred on %s", kind, urn.Name(), strings.Join(machines, ", ")))
 			}
-			if r.Kind == "Rebalance" && textAt(outputs, "failure") != "" {
+			if kind == rebalanceKind && adapter.TextAt(outputs, "failure") != "" {
 				all = append(all, "the rebalance did not complete")
 			}
 		}
@@ -128,50 +132,32 @@ func (v Verification) deferred(ctx context.Context) (all []string) {
 }
 
 // removals returns the topics and users that the engine has yet to delete. Without a refresh, the last inventory lists the candidates.
-func (v Verification) removals(ctx context.Context, last VerificationState) (all []identity) {
-	for _, kind := range []string{"Topic", "User"} {
-		for urn, outputs := range inScope(ctx, &v.env.stored, kind) {
-			all = append(all, identityOf(urn, outputs))
+func (v Verification) removals(ctx context.Context, last VerificationState) (all []update.Identity) {
+	for _, kind := range []update.Kind{topicKind, userKind} {
+		for _, outputs := range v.env.update.Stored.InScope(ctx, kind) {
+			all = append(all, update.Identity{Kind: kind, Name: adapter.TextAt(outputs, "name")})
 		}
 	}
 	var was inventory.Cluster
-	if len(inScope(ctx, &v.env.stored, "Kafka")) == 0 && json.Unmarshal([]byte(last.Inventory), &was) == nil {
+	if len(v.env.update.Stored.InScope(ctx, kafkaKind)) == 0 && json.Unmarshal([]byte(last.Inventory), &was) == nil {
 		for _, t := range was.Topics {
-			all = append(all, identity{Kind: "Topic", Name: t.Name})
+			all = append(all, update.Identity{Kind: topicKind, Name: t.Name})
 		}
 		for _, u := range was.Users {
-			all = append(all, identity{Kind: "User", Name: u.Name})
+			all = append(all, update.Identity{Kind: userKind, Name: u.Name})
 		}
 	}
-	return slices.DeleteFunc(all, func(i identity) bool {
-		return slices.ContainsFunc(slices.Collect(maps.Keys(v.env.declared.with(i))), func(urn resource.URN) bool { return clusterResourceOf(urn) == scopeOf(ctx) })
+	return slices.DeleteFunc(all, func(i update.Identity) bool {
+		return slices.ContainsFunc(slices.Collect(maps.Keys(v.env.update.Declared.With(i))), func(urn resource.URN) bool { return update.ScopeOf(urn) == update.Scope(ctx) })
 	})
 }
 
-// postponedChecks are failed checks that the last of some removals repeats.
-type postponedChecks struct {
-	cluster inventory.Cluster
-	mu      sync.Mutex
-	awaited []identity
-}
-
-// isLast records a removal, and reports whether it was the last awaited one. If the brokers' resource is replaced, the engine
-// deletes only that one (see removeSkipped).
-func (c *postponedChecks) isLast(removed identity) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	before := len(c.awaited)
-	c.awaited = slices.DeleteFunc(c.awaited, func(i identity) bool { return i == removed || removed.Kind == "Kafka" })
-	return before > 0 && len(c.awaited) == 0
-}
-
-// afterRemoval runs the postponed checks once they are due. Their failure keeps the resource in the state, and deleting it again is harmless.
-func (v Verification) afterRemoval(ctx context.Context, removed identity) error {
-	stored, _ := v.env.update.postponed.Load(scopeOf(ctx))
-	if c, found := stored.(*postponedChecks); found && c.isLast(removed) {
-		if err := v.check(ctx, c.cluster); err != nil {
-			return formatted(fmt.Errorf("the removals are complete; %w", err))
+// postpone repeats the checks after the last removal. Deleting that resource again after a failure is harmless.
+func (v Verification) postpone(ctx context.Context, c inventory.Cluster, removed []update.Identity) {
+	v.env.update.Postpone(ctx, &update.Postponed{Awaited: removed, DeletedWith: kafkaKind, Run: func(ctx context.Context) error {
+		if err := v.check(ctx, c); err != nil {
+			return fmt.Errorf("the removals are complete; %w", err)
 		}
-	}
-	return nil
+		return nil
+	}})
 }

@@ -1,6 +1,7 @@
 package provider
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/common/resource"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
+	"weir/infra/provider/internal/update"
 	"weir/provision/inventory"
 	"weir/provision/kafka/client/adminapi"
 )
@@ -26,35 +28,41 @@ func TestVerification(t *testing.T) {
 		prepare func(*Env)
 		// want and afterRemoval match the errors of the update and of the user's deletion.
 		want, afterRemoval string
+		// deleted is the kind of resource that the engine deletes instead of the user.
+		deleted string
 	}{
 		"healthy":   {healthy: true, prepare: func(*Env) {}},
 		"unhealthy": {prepare: func(*Env) {}, want: "failed its checks"},
 		"deferred": {healthy: true, want: "deferred on m3", prepare: func(e *Env) {
-			e.update.latest.add(urn("Kafka"), property.Map{}.Set(waitingKey, property.New(text("m3", "unreachable"))))
+			e.update.Latest.Add(urn("Kafka"), property.Map{}.Set("waiting", property.New(text("m3", "unreachable"))))
 		}},
 		"failed rebalance": {healthy: true, want: "the rebalance did not complete", prepare: func(e *Env) {
-			e.update.latest.add(urn("Rebalance"), text("failure", "broker 3 is down"))
+			e.update.Latest.Add(urn("Rebalance"), text("failure", "broker 3 is down"))
 		}},
-		"pending removal": {afterRemoval: "failed its checks", prepare: func(e *Env) { e.stored.add(urn("User"), text("name", "leaver")) }},
+		"pending removal":  {afterRemoval: "failed its checks", prepare: func(e *Env) { e.update.Stored.Add(urn("User"), text("name", "leaver")) }},
+		"replaced brokers": {deleted: "Kafka", afterRemoval: "failed its checks", prepare: func(e *Env) { e.update.Stored.Add(urn("User"), text("name", "leaver")) }},
+		"another deletion": {deleted: "Host", prepare: func(e *Env) { e.update.Stored.Add(urn("User"), text("name", "leaver")) }},
 		"declared user": {want: "failed its checks", prepare: func(e *Env) {
-			e.stored.add(urn("User"), text("name", "leaver"))
-			e.declared.add(urn("User"), text("name", "leaver"))
+			e.update.Stored.Add(urn("User"), text("name", "leaver"))
+			e.update.Declared.Add(urn("User"), text("name", "leaver"))
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			v := Verification{&Env{Verify: func(context.Context, inventory.Cluster, map[string]adminapi.Login, func(string)) (string, bool, error) {
+			v := Verification{registered(t, &Env{Driver: PulumiCLI, CLI: CLI{Verify: func(context.Context, inventory.Cluster, map[string]adminapi.Login, func(string)) (string, bool, error) {
 				return "report", c.healthy, nil
-			}}}
+			}}})}
 			c.prepare(v.env)
 			state, err := v.run(t.Context(), VerificationArgs{Inventory: "{}"}, VerificationState{}, false)
 			failed, _ := errors.AsType[infer.ResourceInitFailedError](err)
 			if (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(failed.Reasons), c.want) {
 				t.Errorf("got %v %q, want %q", err, failed.Reasons, c.want)
 			}
-			if err := v.afterRemoval(t.Context(), identity{Kind: "User", Name: "leaver"}); (err == nil) != (c.afterRemoval == "") || !strings.Contains(fmt.Sprint(err), c.afterRemoval) {
+			phases := update.WithPhases(p.Provider{Delete: func(context.Context, p.DeleteRequest) error { return nil }}, v.env.update)
+			if err := phases.Delete(t.Context(), p.DeleteRequest{Urn: urn(cmp.Or(c.deleted, "User")), Properties: text("name", "leaver")}); (err == nil) != (c.afterRemoval == "") || !strings.Contains(fmt.Sprint(err), c.afterRemoval) {
 				t.Errorf("after the removal: got %v, want %q", err, c.afterRemoval)
 			}
-			if got, want := v.isDue(t.Context(), p.DiffRequest{State: text("failedAt", value(state.FailedAt))}), c.want+c.afterRemoval != ""; got != want {
+			next, _ := v.diff(t.Context(), p.DiffRequest{State: text("failedAt", value(state.FailedAt))}, nil)
+			if got, want := next.HasChanges, name != "healthy"; got != want {
 				t.Errorf("the next update repeats the checks: got %t, want %t", got, want)
 			}
 		})

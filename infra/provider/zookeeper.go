@@ -3,6 +3,8 @@ package provider
 import (
 	"context"
 
+	"github.com/pulumi/pulumi-go-provider/infer"
+
 	"weir/infra/internal/carry"
 	"weir/infra/provider/internal/lifecycle"
 	"weir/provision/fleet/departure"
@@ -24,6 +26,8 @@ func newZooKeeper(env *Env) *ZooKeeper {
 		Guard: env.guardEnsemble,
 	}}
 }
+
+func (z *ZooKeeper) descriptor() descriptor { return installed(infer.Resource(z), "cluster") }
 
 // ZooKeeperMember is one server of an ensemble.
 type ZooKeeperMember struct{ Server }

@@ -12,7 +12,7 @@
 //  1. Add a type, and a field of Cluster, to provision/inventory/inventory.go.
 //  2. Create provision/NAME, with a Spec, a Validate function that reports every problem, a pure States function with golden
 //     files, and a Descriptor function. List the descriptor in provision/component/catalog.
-//  3. Define the resource as a lifecycle.Resource in infra/provider/NAME.go, and list it in resources.go. Run `make generate`,
+//  3. Define the resource as a lifecycle.Resource in infra/provider/NAME.go, with a descriptor, and list it in resources.go. Run `make generate`,
 //     which the following steps depend on.
 //  4. Add the section of the stack file to infra/internal/config/config.go, and an alias for its type to infra/stack/stack.go.
 //     Run `make generate` again, which adds the section to weir:index:Cluster.

@@ -1,6 +1,7 @@
 package lifecycle
 
 import (
+	"weir/infra/provider/internal/adapter"
 	"weir/provision/fleet"
 )
 
@@ -53,4 +54,4 @@ func (m *OnMachines) UnreachableMachines() map[string]string {
 }
 
 // MachinesKey is the input that Check sets to the desired state and Read to the observed state.
-const MachinesKey = "machines"
+const MachinesKey = adapter.MachinesKey

@@ -12,6 +12,7 @@ import (
 	"github.com/pulumi/pulumi-go-provider/infer"
 	"github.com/pulumi/pulumi/sdk/v3/go/common/util/mapper"
 
+	"weir/infra/provider/internal/adapter"
 	"weir/infra/provider/internal/recorder"
 	"weir/provision/fleet"
 	"weir/provision/fleet/departure"
@@ -112,7 +113,7 @@ type skipped struct {
 }
 
 func (l Resource[A, C, S]) preview(ctx context.Context, a *A, previous []*A, x previewContext) error {
-	unknown := hasUnknowns(C(a)) || len(UnknownInputs(ctx)) > 0
+	unknown := hasUnknowns(C(a)) || len(adapter.UnknownInputs(ctx)) > 0
 	declare := declarationOf
 	if unknown {
 		declare = partialDeclaration
@@ -122,7 +123,7 @@ func (l Resource[A, C, S]) preview(ctx context.Context, a *A, previous []*A, x p
 		return err
 	}
 	departures, installed, err := l.Env().departures(ctx, now, components[A, C](previous))
-	if err == nil && unknown && l.CheckDeclared != nil && !hasWhollyUnknownInput(ctx) {
+	if err == nil && unknown && l.CheckDeclared != nil && !adapter.HasWhollyUnknownInput(ctx) {
 		err = l.CheckDeclared(a, previous, departures)
 	}
 	if err == nil && l.stopsOldInstance() {

@@ -1,4 +1,4 @@
-package provider
+package adapter
 
 import (
 	"context"
@@ -9,16 +9,16 @@ import (
 	pulumirpc "github.com/pulumi/pulumi/sdk/v3/proto/go"
 )
 
-// aliasServer passes a component's aliases by name, parent or type to construct in the context. pulumi-go-provider 1.5.0
-// keeps only aliases by URN (its issue 572), so the engine would delete the children of a renamed Cluster resource.
+// aliasServer passes a component's aliases by name, parent or type to Construct in the context. pulumi-go-provider 1.5.0
+// keeps only aliases by URN (its issue 572), so the engine would delete the children of a renamed component.
 type aliasServer struct {
 	pulumirpc.ResourceProviderServer
 }
 
-// serveWithAliases returns the provider's gRPC server for an engine that can construct components.
-func serveWithAliases(provider p.Provider) func(*pulumiprovider.HostClient) (pulumirpc.ResourceProviderServer, error) {
+// ServeWithAliases returns the provider's gRPC server for an engine that can construct components.
+func ServeWithAliases(name, version string, provider p.Provider) func(*pulumiprovider.HostClient) (pulumirpc.ResourceProviderServer, error) {
 	return func(host *pulumiprovider.HostClient) (pulumirpc.ResourceProviderServer, error) {
-		server, err := p.RawServer(Name, Version, provider)(host)
+		server, err := p.RawServer(name, version, provider)(host)
 		return aliasServer{server}, err
 	}
 }
@@ -43,8 +43,8 @@ func (s aliasServer) Construct(ctx context.Context, req *pulumirpc.ConstructRequ
 	return s.ResourceProviderServer.Construct(context.WithValue(ctx, aliasesKey{}, aliases), req)
 }
 
-// aliasesFrom returns the option with the aliases that aliasServer has preserved.
-func aliasesFrom(ctx context.Context) pulumi.ResourceOption {
+// AliasesFrom returns the option with the aliases that aliasServer has preserved.
+func AliasesFrom(ctx context.Context) pulumi.ResourceOption {
 	aliases, _ := ctx.Value(aliasesKey{}).([]pulumi.Alias)
 	return pulumi.Aliases(aliases)
 }

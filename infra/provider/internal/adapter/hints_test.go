@@ -1,4 +1,4 @@
-package provider
+package adapter
 
 import (
 	"context"
@@ -25,7 +25,7 @@ func returning[Req, Res any](err error) func(context.Context, Req) (Res, error) 
 func TestWithHintsLast_FormatsErrorsOfAllRequests(t *testing.T) {
 	want, cause := repeatedHint()
 	for _, cause := range []error{cause, nil} {
-		provider := withHintsLast(p.Provider{
+		provider := WithHintsLast(p.Provider{
 			Check: returning[p.CheckRequest, p.CheckResponse](cause), Diff: returning[p.DiffRequest, p.DiffResponse](cause),
 			Create: returning[p.CreateRequest, p.CreateResponse](cause), Update: returning[p.UpdateRequest, p.UpdateResponse](cause),
 			Read: returning[p.ReadRequest, p.ReadResponse](cause), Delete: func(context.Context, p.DeleteRequest) error { return cause },

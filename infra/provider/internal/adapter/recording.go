@@ -1,10 +1,7 @@
-package provider
+package adapter
 
 import (
 	"context"
-	"errors"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync/atomic"
 
@@ -17,36 +14,9 @@ import (
 	"weir/provision/message/hint"
 )
 
-// newRuns returns a Runs for the given options. Run logs are only created if the project has a .weir directory,
-// which ops creates. WEIR_ROOT sets the project directory if it is not an ancestor of the provider binary, for
-// example because bin is a symlink.
-func newRuns(o Options) *Runs {
-	r := &Runs{Log: o.Log, Plans: o.Plans, Scripts: o.Scripts}
-	if dir, err := findProjectDir(); err == nil {
-		if info, statErr := os.Stat(filepath.Join(dir, workDir)); statErr == nil && info.IsDir() {
-			r.Root = dir
-		}
-	}
-	return r
-}
-
-// findProjectDir returns the directory of the Pulumi project that the engine is running.
-func findProjectDir() (dir string, err error) {
-	dir = os.Getenv("WEIR_ROOT")
-	if dir == "" {
-		dir, err = os.Getwd()
-	}
-	for ; err == nil && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
-		if _, statErr := os.Stat(filepath.Join(dir, "Pulumi.yaml")); statErr == nil {
-			return dir, nil
-		}
-	}
-	return "", errors.Join(errors.New("no Pulumi.yaml found in the project directory or any parent directory"), err)
-}
-
-// withRecording attaches a recorder to each engine request. It has to wrap infer, because only this layer knows
+// WithRecording attaches a recorder to each engine request. It has to wrap infer, because only this layer knows
 // which stack and resource a request is for.
-func withRecording(provider p.Provider, runs *Runs) p.Provider {
+func WithRecording(provider p.Provider, runs *recorder.Runs, keys SecretKeys) p.Provider {
 	read, create, update, remove, cancel := provider.Read, provider.Create, provider.Update, provider.Delete, provider.Cancel
 	var stop interruption
 	provider.Cancel = func(ctx context.Context) error {
@@ -55,13 +25,13 @@ func withRecording(provider p.Provider, runs *Runs) p.Provider {
 	}
 	provider.Read = func(ctx context.Context, req p.ReadRequest) (p.ReadResponse, error) {
 		ctx, a := runs.Open(ctx, req.Urn, false)
-		redactInputs(a, req.Inputs, req.Properties)
+		keys.redactInputs(a, req.Inputs, req.Properties)
 		res, err := read(ctx, req)
 		return res, stop.explain(ctx, err, nil)
 	}
 	provider.Create = func(ctx context.Context, req p.CreateRequest) (res p.CreateResponse, err error) {
 		runs.Work(ctx, req.Urn, machine.Create, req.DryRun, func(ctx context.Context) (*p.InitializationFailed, error) {
-			redactInputs(recorder.From(ctx), req.Properties)
+			keys.redactInputs(recorder.From(ctx), req.Properties)
 			res, err = create(ctx, req)
 			err = stop.explain(ctx, err, res.PartialState)
 			return res.PartialState, err
@@ -70,7 +40,7 @@ func withRecording(provider p.Provider, runs *Runs) p.Provider {
 	}
 	provider.Update = func(ctx context.Context, req p.UpdateRequest) (res p.UpdateResponse, err error) {
 		runs.Work(ctx, req.Urn, machine.Change, req.DryRun, func(ctx context.Context) (*p.InitializationFailed, error) {
-			redactInputs(recorder.From(ctx), req.Inputs, req.State)
+			keys.redactInputs(recorder.From(ctx), req.Inputs, req.State)
 			res, err = update(ctx, req)
 			err = stop.explain(ctx, err, res.PartialState)
 			return res.PartialState, err
@@ -79,7 +49,7 @@ func withRecording(provider p.Provider, runs *Runs) p.Provider {
 	}
 	provider.Delete = func(ctx context.Context, req p.DeleteRequest) (err error) {
 		runs.Work(ctx, req.Urn, machine.Remove, false, func(ctx context.Context) (*p.InitializationFailed, error) {
-			redactInputs(recorder.From(ctx), req.Properties)
+			keys.redactInputs(recorder.From(ctx), req.Properties)
 			err = stop.explain(ctx, remove(ctx, req), nil)
 			return nil, err
 		})
@@ -101,7 +71,7 @@ func (i *interruption) explain(ctx context.Context, err error, partial *p.Initia
 		text, _ = hint.Split(text) // the hints for a failure do not apply
 		return strings.ReplaceAll(text, context.Canceled.Error(), "the run was interrupted") + "\n" + hint.Line("to resume, run the same command again")
 	}
-	for n, reason := range value(partial).Reasons {
+	for n, reason := range reasonsOf(partial) {
 		partial.Reasons[n] = reword(reason)
 	}
 	return formattedError{context.Canceled, reword(hint.Message(err))}
@@ -109,9 +79,9 @@ func (i *interruption) explain(ctx context.Context, err error, partial *p.Initia
 
 // redactInputs masks the inputs that the program marked as secret, including their quoted form in a systemd
 // unit.
-func redactInputs(a recorder.Recorder, inputs ...property.Map) {
+func (keys SecretKeys) redactInputs(a recorder.Recorder, inputs ...property.Map) {
 	for _, m := range inputs {
-		for _, text := range programSecrets(property.New(m), false) {
+		for _, text := range keys.programSecrets(property.New(m), false) {
 			a.RedactStrings(text, strings.TrimPrefix(systemd.CommandLine([]string{"", text}), `"" `))
 		}
 	}

@@ -1,4 +1,4 @@
-package provider
+package update
 
 import (
 	"context"
@@ -6,47 +6,48 @@ import (
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
+	"weir/infra/provider/internal/adapter"
 	"weir/infra/provider/internal/recorder"
 )
 
 // waitingKey is the output that lists the machines that missed a change.
 const waitingKey = "waiting"
 
-// withDeferredChanges reports deferred changes, because the Pulumi CLI shows their resource as updated. It also retries them in an
+// WithDeferredChanges reports deferred changes, because the Pulumi CLI shows their resource as updated. It also retries them in an
 // update without a refresh, which would find the inputs unchanged. After a refresh, Read decides whether a retry can succeed.
-func withDeferredChanges(provider p.Provider, env *Env) p.Provider {
+func WithDeferredChanges(provider p.Provider, s *State) p.Provider {
 	read, diff, update := provider.Read, provider.Diff, provider.Update
 	provider.Read = func(ctx context.Context, req p.ReadRequest) (p.ReadResponse, error) {
 		res, err := read(ctx, req)
 		if err == nil { // otherwise an update follows
-			recorder.WarnOfDeferral(ctx, "an earlier change is still deferred", deferredMachines(res.Properties))
+			recorder.WarnOfDeferral(ctx, "an earlier change is still deferred", DeferredMachines(res.Properties))
 		}
 		return res, err
 	}
 	provider.Diff = func(ctx context.Context, req p.DiffRequest) (p.DiffResponse, error) {
 		res, err := diff(ctx, req)
-		if err != nil || res.HasChanges || len(deferredMachines(req.State)) == 0 || property.New(req.Inputs).HasComputed() {
+		if err != nil || res.HasChanges || len(DeferredMachines(req.State)) == 0 || property.New(req.Inputs).HasComputed() {
 			return res, err
 		}
-		if _, refreshed := env.stored.with(identityOf(req.Urn, req.State))[req.Urn]; !refreshed {
+		if !s.Stored.Has(req.Urn, req.State) {
 			res.HasChanges, res.DetailedDiff = true, map[string]p.PropertyDiff{waitingKey: {Kind: p.Delete}}
 		}
 		return res, nil
 	}
 	provider.Update = func(ctx context.Context, req p.UpdateRequest) (p.UpdateResponse, error) {
 		res, err := update(ctx, req)
-		recorder.WarnOfDeferral(ctx, "the change was not applied, and is deferred", deferredMachines(res.Properties))
+		recorder.WarnOfDeferral(ctx, "the change was not applied, and is deferred", DeferredMachines(res.Properties))
 		return res, err
 	}
 	return provider
 }
 
-// deferredMachines returns the reason for each machine that missed a resource's last change.
-func deferredMachines(state property.Map) map[string]string {
+// DeferredMachines returns the reason for each machine that missed a resource's last change.
+func DeferredMachines(state property.Map) map[string]string {
 	all := map[string]string{}
 	if waiting := state.Get(waitingKey); waiting.IsMap() {
 		for name := range waiting.AsMap().All {
-			all[name] = textAt(state, waitingKey, name)
+			all[name] = adapter.TextAt(state, waitingKey, name)
 		}
 	}
 	return all

@@ -1,4 +1,4 @@
-package provider
+package adapter
 
 import (
 	"context"
@@ -15,7 +15,7 @@ func TestWithTimeoutFactor_AppliesToEveryRequest(t *testing.T) {
 		return func(ctx context.Context) { factors[request] = timeout.Factor(ctx) }
 	}
 	read, remove := recordFactor("read"), recordFactor("delete")
-	provider := withTimeoutFactor(p.Provider{
+	provider := WithTimeoutFactor(p.Provider{
 		Read: func(ctx context.Context, _ p.ReadRequest) (p.ReadResponse, error) {
 			read(ctx)
 			return p.ReadResponse{}, nil
