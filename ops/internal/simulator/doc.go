@@ -82,5 +82,8 @@
 //   - A machine is lost while it has two of four voters, as one briefly does during the finalization of a migration. Kafka
 //     3.9 has no quorum recovery.
 //
+// The seed of a random scenario chooses whether the provider runs as under ops or as under the Pulumi CLI. The resources Preflight and
+// Verification run in neither mode.
+//
 // Random scenarios do not include adoption. Only the fixed hazards replace a machine in place, as a Pulumi program does.
 package simulator

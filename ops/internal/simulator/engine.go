@@ -30,7 +30,9 @@ import (
 	"weir/ops/internal/up/plan"
 	"weir/provision/fleet"
 	"weir/provision/inventory"
+	"weir/provision/kafka"
 	"weir/provision/machine"
+	"weir/provision/message/hint"
 	"weir/provision/release"
 	"weir/provision/workstation/runlog"
 )
@@ -75,6 +77,9 @@ func (r *run) operate(ctx context.Context, s engine.Stack, options drive.Options
 	env := &provider.Env{
 		Fleet: &fleet.Fleet{Pool: r.world, Holder: "the simulator"}, Direct: r.world, Store: &release.Store{}, Options: options,
 		Runs: &provider.Runs{Root: r.dir, Log: options.Log, Plans: options.Plans, Machines: r.world, Commit: func() string { return "" }},
+	}
+	if r.underCLI && options.Repair == nil { // the operator reads the hints as commands of ops
+		env.Driver, env.CLI.Render = provider.PulumiCLI, func(text string, _ hint.Target) string { return text }
 	}
 	defer env.Close()
 	o, began := &operation{checkpoint: checkpoint{file: s.State, sealed: &r.sealed}, dry: dry, changes: event.Changes{}, watch: watch}, time.Now()

@@ -209,6 +209,9 @@ var randomFault = regexp.MustCompile(`@|^(lose|wipe|empty|crash|stop|off)\b`)
 func playRandom(t *testing.T, seed uint64) (*session, error) {
 	random := rand.New(rand.NewPCG(seed, 0))
 	s, err := create(t, fmt.Sprint(pick(random, clusters), ":", seed%modelSeeds))
+	if err == nil && seed/modelSeeds%2 == 1 {
+		err = s.do(t, "cli")
+	}
 	faulted := false
 	for range 1 + random.IntN(3) {
 		if err != nil {

@@ -15,6 +15,7 @@ import (
 // This file has the actions that only TestHazards and fixed scenarios use. In all of them, an underscore represents a space:
 //
 //	downgrade            a mistake or a fault from hazards
+//	cli                  the provider runs as under the Pulumi CLI from now on; half of the random scenarios start with it
 //	crash-loop:m2        a [model.Defect]
 //	ops_roll_--only=m2   a command line; pulumi-up is an update without a plan, and without the checks of ops up
 //	2*restart>lag:m1     an action, or kill, after the next command's second mutation that matches a regular expression
@@ -55,6 +56,7 @@ var hazards = map[string]func(*session, int){
 	// commit puts the stack file under version control, and checkout returns to it without the later updates' commits.
 	"commit":     func(s *session, _ int) { s.committed = new(s.file) },
 	"checkout":   func(s *session, _ int) { s.file = *s.committed },
+	"cli":        func(s *session, _ int) { s.underCLI = true },
 	"lose-state": func(s *session, _ int) { s.project = nil },
 	"name-lost":  func(s *session, m int) { s.namedLost = append(slices.Clip(s.namedLost), model.Name(m)) },
 
@@ -146,6 +148,7 @@ func commandLine(line string) command {
 
 // pulumiUp simulates `pulumi up --skip-preview`, in which only the provider protects the cluster.
 func pulumiUp(ctx context.Context, r *run) error {
+	r.underCLI = true
 	a := r.app()
 	s, err := a.Open(ctx)
 	if r.applies = true; err == nil {

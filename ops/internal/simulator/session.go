@@ -17,7 +17,6 @@ import (
 	"time"
 
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
-	"github.com/rcrowley/go-metrics"
 
 	"weir/ops/internal/app"
 	"weir/ops/internal/simulator/model"
@@ -66,6 +65,8 @@ type session struct {
 	// identified is true if the machines have instance IDs, and recreated lists a machine for each change of its ID.
 	identified bool
 	recreated  []int
+	// underCLI is true if the provider runs as it does under the Pulumi CLI, except in a repair.
+	underCLI bool
 	// triggers holds the actions that take place during the next command.
 	triggers []trigger
 
