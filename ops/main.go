@@ -20,6 +20,7 @@ import (
 	"weir/ops/internal/root"
 	"weir/ops/internal/subnet"
 	"weir/ops/internal/topics/traffic"
+	"weir/ops/internal/up"
 	"weir/provision/workstation/programs"
 )
 
@@ -27,7 +28,7 @@ func main() {
 	switch filepath.Base(os.Args[0]) {
 	case programs.Provider:
 		debug.SetGCPercent(400) // the provider is short-lived and has a small live heap
-		cli := provider.CLI{Render: root.RenderForPulumi, Verify: inspect.VerifyForPulumi}
+		cli := provider.CLI{Render: root.RenderForPulumi, Verify: inspect.VerifyForPulumi, Review: up.ReviewForPulumi}
 		if err := provider.Run(context.Background(), cli, traffic.Measure); err != nil {
 			fmt.Fprintln(os.Stderr, programs.Provider+":", err)
 			os.Exit(1)

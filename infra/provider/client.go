@@ -1,11 +1,10 @@
 package provider
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"sync"
+	"time"
 
 	p "github.com/pulumi/pulumi-go-provider"
 
@@ -13,6 +12,7 @@ import (
 	"weir/provision/kafka/client/appclient"
 	"weir/provision/kafka/client/clientconfig"
 	"weir/provision/message/hint"
+	"weir/provision/remote"
 )
 
 // clientManual is the section that describes the provider's configuration.
@@ -42,26 +42,10 @@ type Config struct {
 }
 
 func (c Config) load() (clientconfig.Config, error) {
-	switch {
-	case c.ClientConfig+c.BootstrapServers == "":
+	if c.ClientConfig+c.BootstrapServers == "" {
 		return clientconfig.Config{}, hint.Wrap(errors.New("the provider has no connection to a cluster"), "set its bootstrapServers or clientConfig (%s)", clientManual)
-	case c == Config{ClientConfig: c.ClientConfig, BootstrapServers: c.BootstrapServers}:
-		return clientconfig.Load(c.ClientConfig, c.BootstrapServers)
-	case c.ClientConfig != "":
-		return clientconfig.Config{}, errors.New("the provider's clientConfig can be combined only with bootstrapServers")
-	case (c.Username == "") != (c.Password == ""), (c.ClientCertificate == "") != (c.ClientKey == ""):
-		return clientconfig.Config{}, errors.New("the provider needs username and password together, and likewise clientCertificate and clientKey")
 	}
-	if c.Username != "" {
-		c.SecurityProtocol, c.SASLMechanism = cmp.Or(c.SecurityProtocol, "SASL_SSL"), cmp.Or(c.SASLMechanism, "SCRAM-SHA-512")
-	}
-	settings := map[string]string{
-		"bootstrap.servers": c.BootstrapServers, "security.protocol": cmp.Or(c.SecurityProtocol, "SSL"),
-		"sasl.mechanism": c.SASLMechanism, "sasl.username": c.Username, "sasl.password": c.Password,
-		"ssl.ca.pem": c.CACertificate, "ssl.certificate.pem": c.ClientCertificate, "ssl.key.pem": c.ClientKey,
-	}
-	maps.DeleteFunc(settings, func(_, value string) bool { return value == "" })
-	return clientconfig.FromSettings(settings)
+	return clientconfig.Provider(c).Load()
 }
 
 // withConfig accepts a [Config]. It implements no DiffConfig, so the engine updates a changed provider in place. It ignores
@@ -84,18 +68,29 @@ func withConfig(provider p.Provider, env *Env) p.Provider {
 	return provider
 }
 
-// configuredClient connects on first use. It keeps a failure too, so that wrong credentials cost one attempt for all topics.
+// configuredClient connects on first use, and again after a failure, because the update may have started the brokers since.
 type configuredClient struct {
 	mu     sync.Mutex
 	config Config
 	client *appclient.Client
-	err    error
+	// err is the last failure, which is reused until retryAt.
+	err     error
+	retryAt time.Time
 }
 
+// unreachableError means that no broker has responded.
+type unreachableError struct{ error }
+
+func isUnreachable(err error) bool {
+	return errors.As(err, new(unreachableError)) || appclient.Unreachable(err)
+}
+
+// get reuses a failure for as long as the attempt took, so that many topics share one timeout.
 func (c *configuredClient) get(ctx context.Context) (*appclient.Client, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.client != nil || c.err != nil {
+	start := time.Now()
+	if c.client != nil || start.Before(c.retryAt) {
 		return c.client, c.err
 	}
 	loaded, err := c.config.load()
@@ -105,8 +100,27 @@ func (c *configuredClient) get(ctx context.Context) (*appclient.Client, error) {
 	for _, warning := range loaded.Warnings {
 		p.GetLogger(ctx).Warning(warning)
 	}
-	c.client, c.err = appclient.Connect(ctx, loaded.Bootstrap, loaded.Identity)
+	c.client, err = appclient.Connect(ctx, loaded.Bootstrap, loaded.Identity)
+	c.err, c.retryAt = clientconfig.Provider(c.config).Explain(err), time.Now().Add(time.Since(start))
+	if appclient.Unreachable(err) {
+		c.err = unreachableError{c.err}
+	}
 	return c.client, c.err
+}
+
+// flags returns the flags with which ops connects in the same way. They contain no secret.
+func (c *configuredClient) flags(stack string) (flags string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if servers := c.config.BootstrapServers; servers != "" {
+		flags = " --bootstrap-server " + remote.Quote(servers)
+	}
+	if c.config.ClientConfig != "" {
+		flags += " --client-config " + remote.Quote(c.config.ClientConfig)
+	} else if c.config != (Config{BootstrapServers: c.config.BootstrapServers}) {
+		flags += " --client-config <(pulumi config --json --show-secrets --stack " + remote.Quote(stack) + ")"
+	}
+	return flags
 }
 
 func (c *configuredClient) close() error {

@@ -358,17 +358,17 @@ func (c Connectors) preview(ctx context.Context, a ConnectorsArgs, previous *Con
 	}
 	switch {
 	case plan == nil && previous == nil:
-		planCluster(ctx, runlog.Plan{Note: later}, nil, d.Assume()...)
+		planCluster(ctx, runlog.Plan{}, nil, d.Assume(), later)
 		return ctx.Err()
 	case plan == nil || err != nil:
 		recorder.From(ctx).Plan(runlog.Plan{Unknown: "the plan is made once the workers are running; " + later})
 		return ctx.Err()
 	}
-	notes, validates := plan.Warnings(), previous != nil && samePlugins(a.Plugins, previous.Plugins) && maps.Equal(a.WorkerConfig, previous.WorkerConfig)
+	remark, validates := "", previous != nil && samePlugins(a.Plugins, previous.Plugins) && maps.Equal(a.WorkerConfig, previous.WorkerConfig)
 	if !validates {
-		notes = append(notes, later)
+		remark = later
 	}
-	planCluster(ctx, runlog.Plan{Note: strings.Join(notes, "; ")}, nil, plan.Steps()...)
+	planCluster(ctx, runlog.Plan{Note: strings.Join(plan.Warnings(), "; ")}, nil, plan.Steps(), remark)
 	if validates {
 		d.Preview = true
 		_, err = d.Validate(ctx, plan)
@@ -388,7 +388,7 @@ func (c Connectors) Read(ctx context.Context, req infer.ReadRequest[ConnectorsAr
 		recorder.Warn(ctx, err.Error())
 		a.Pending = new(err.Error())
 		seen.AddDrift(clusterWide, []machine.Difference{{Kind: "connectors", Target: a.Name, Found: "could not be inspected: " + err.Error(), Expected: "a response from a worker"}})
-		planCluster(ctx, runlog.Plan{Removal: true}, a.Pending)
+		planCluster(ctx, runlog.Plan{Removal: true}, a.Pending, nil)
 	default:
 		c.inspect(ctx, a, d, plan, &seen)
 		if len(seen.Drift) > 0 {
@@ -398,7 +398,7 @@ func (c Connectors) Read(ctx context.Context, req infer.ReadRequest[ConnectorsAr
 			seen.AddDrift(clusterWide, []machine.Difference{{Kind: "connector", Target: name, Found: "exists", Expected: connector.Undeclared}})
 		}
 		removal := plan.Removal()
-		planCluster(ctx, runlog.Plan{Removal: true, Note: strings.Join(removal.Warnings(), "; ")}, nil, removal.Steps()...)
+		planCluster(ctx, runlog.Plan{Removal: true, Note: strings.Join(removal.Warnings(), "; ")}, nil, removal.Steps())
 	}
 	return infer.ReadResponse[ConnectorsArgs, ConnectorsState]{ID: req.ID, Inputs: a, State: ConnectorsState{a, seen}}, nil
 }

@@ -10,6 +10,7 @@ import (
 	"weir/infra/provider/internal/adapter"
 	"weir/infra/provider/internal/recorder"
 	"weir/infra/provider/internal/update"
+	"weir/provision/inventory"
 	"weir/provision/message/hint"
 )
 
@@ -29,6 +30,8 @@ type CLI struct {
 	Render func(string, hint.Target) string
 	// Verify runs the checks of ops verify.
 	Verify Verifier
+	// Review returns the components' warnings about a change, such as the removal of a topic that no backup covers.
+	Review func(ctx context.Context, applied, declared inventory.Cluster) []string
 }
 
 // rendering returns the context for a request of the Pulumi CLI.

@@ -3,6 +3,7 @@ package provider
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -54,12 +55,12 @@ func (e *Env) removeSkipped(ctx context.Context, brokers update.Handover) error 
 }
 
 func (k *Kafka) removalWarnings(ctx context.Context, req p.CheckRequest) []string {
-	return append(k.env.removedTopics(req), deleteDataWarning(ctx, req)...)
+	return append(k.env.removedTopics(ctx, req), deleteDataWarning(ctx, req)...)
 }
 
 // removedTopics describes the topics that a cluster no longer declares. The brokers' inputs list the names. A refresh adds
 // each topic's deleteData, and the removals that a failed update has left pending.
-func (e *Env) removedTopics(brokers p.CheckRequest) (all []string) {
+func (e *Env) removedTopics(ctx context.Context, brokers p.CheckRequest) (all []string) {
 	if brokers.Inputs.Get(topicMinISRKey).IsComputed() {
 		return nil
 	}
@@ -80,8 +81,13 @@ func (e *Env) removedTopics(brokers p.CheckRequest) (all []string) {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(states)) {
-		if adapter.ValueAt(brokers.Inputs, topicMinISRKey, name).IsNull() {
-			all = append(all, e.describeRemoval(name, states[name]))
+		switch {
+		case !adapter.ValueAt(brokers.Inputs, topicMinISRKey, name).IsNull():
+		case states[name].Len() > 0:
+			all = append(all, Topic{e}.describeRemoval(ctx, states[name]))
+		default:
+			records := e.records(ctx, name, new(adapter.Decode[KafkaArgs](brokers.State)).admin)
+			all = append(all, fmt.Sprintf("removing topic %s deletes all its records if deleteData was set; it has %s, so check that with `ops preview`\n%s", name, records, hint.Line(safeMove)))
 		}
 	}
 	return all

@@ -18,6 +18,7 @@ import (
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/client/adminpool"
+	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/procedure"
 	"weir/provision/kafka/procedure/reassign"
 	"weir/provision/message/hint"
@@ -49,7 +50,7 @@ func (k Kafka) Check(ctx context.Context, req infer.CheckRequest) (infer.CheckRe
 // Create installs the brokers. If it takes them over from a renamed or replaced resource, none may leave, because only Update checks that.
 func (k Kafka) Create(ctx context.Context, req infer.CreateRequest[KafkaArgs]) (infer.CreateResponse[KafkaState], error) {
 	k.env.brokers.Store(kafkaIdentity(req.Inputs.Cluster), brokerChange{declared: &req.Inputs, pending: req.DryRun})
-	was := update.Predecessor[KafkaState](ctx)
+	was := update.Predecessor[KafkaState](ctx, k.env.update)
 	if left := without(was.brokerIDs(), req.Inputs.brokerIDs()); len(left) > 0 {
 		return infer.CreateResponse[KafkaState]{}, hint.Wrap(fmt.Errorf("cannot remove broker %d while the cluster's resource is renamed or replaced", left[0]),
 			"make the two changes in separate updates")
@@ -152,10 +153,17 @@ func (k *KafkaArgs) canReassign() bool {
 	return kafka.VersionOrDefault(k.Software().Version).Features.Has(kafka.ReplicaMoves)
 }
 
+// admin returns a client for brokers that run with these arguments.
+func (k *KafkaArgs) admin(e *Env) (*cluster.Admin, error) {
+	d := k.declaration()
+	admin, _, err := e.clients().ForChange(kafka.VersionOrDefault(d.Spec.Version).In(d.Spec.Mode), d, []kafka.Declaration{d})
+	return admin, err
+}
+
 // brokerMoves returns a reassignment among the running brokers, with the declared options.
 func (e *Env) brokerMoves(ctx context.Context, running, declared *KafkaArgs) (reassign.Run, error) {
 	d := running.declaration()
-	admin, _, err := e.clients().ForChange(kafka.VersionOrDefault(d.Spec.Version).In(d.Spec.Mode), d, []kafka.Declaration{d})
+	admin, err := running.admin(e)
 	if err != nil {
 		return reassign.Run{}, err
 	}

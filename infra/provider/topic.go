@@ -29,7 +29,7 @@ import (
 )
 
 // Topic is a Kafka topic. Deleting the resource deletes the topic and its messages only if deleteData was
-// already set.
+// already set, and the topic was not adopted.
 type Topic struct{ env *Env }
 
 const topicKind update.Kind = "Topic"
@@ -53,6 +53,7 @@ func (t Topic) descriptor() descriptor {
 			ComparesClusters: func(state property.Map) bool {
 				return update.DeletesData(state) || adapter.TextAt(state, clusterIDKey) != ""
 			},
+			Detail: func(state property.Map) any { return adapter.Decode[TopicState](state).ownership() },
 			HandOver: func(_ context.Context, h update.Handover) (string, error) {
 				return "topic " + adapter.TextAt(h.Properties, "name") + " keeps its records", nil
 			},
@@ -67,13 +68,15 @@ func (t Topic) descriptor() descriptor {
 
 // retentionReason returns the reason for keeping a topic that is no longer declared, or "" if the topic and its
 // messages will be deleted.
-func (t Topic) retentionReason(a TopicArgs) string {
+func (t Topic) retentionReason(a TopicState) string {
 	notContainer := func(b BrokerRef) bool { return !value(b.Connection.Container) }
 	switch {
 	case !value(a.DeleteData):
 		return "deleteData was not set"
 	case internaltopic.Is(a.Name):
 		return "it is an internal topic"
+	case value(a.Adopted) && (t.env.Driver == PulumiCLI || t.env.KeepData): // only --yes-delete-data overrides it
+		return "this stack adopted it instead of creating it"
 	case t.env.KeepData && slices.ContainsFunc(a.Brokers, notContainer):
 		return lifecycle.Unconfirmed
 	}
@@ -121,6 +124,9 @@ type TopicState struct {
 	Reassigning *bool `pulumi:"reassigning,optional"`
 	// The ID of the topic's cluster, if the provider's credentials manage it. The topic is never changed or deleted in another cluster.
 	ClusterID *string `pulumi:"clusterId,optional"`
+	// Whether the topic existed before the resource, in which case deleting the resource keeps it. An import, or a change of deleteData
+	// from false to true, clears it.
+	Adopted *bool `pulumi:"adopted,optional"`
 }
 
 // TopicShape holds the properties of a topic that can be changed outside of weir.
@@ -190,7 +196,9 @@ func (t Topic) Check(ctx context.Context, req infer.CheckRequest) (infer.CheckRe
 func (t Topic) validate(ctx context.Context, a TopicArgs, inputs property.Map) (problem.List, error) {
 	if listsNoBrokers(inputs) {
 		client, err := t.env.client.get(ctx)
-		if err != nil || property.New(inputs).HasComputed() {
+		if isUnreachable(err) { // a creation or a change reports it
+			return nil, nil
+		} else if err != nil || property.New(inputs).HasComputed() {
 			return nil, err
 		}
 		return kafka.ValidateTopic(a.topic(), max(1, a.ReplicationFactor), client.Version().Name), nil // the creation counts the brokers
@@ -211,7 +219,8 @@ func (t Topic) Create(ctx context.Context, req infer.CreateRequest[TopicArgs]) (
 		return res, err
 	}
 	declared := t.declared(ctx, req.Inputs)
-	if was := update.Predecessor[TopicState](ctx); was.Applied != nil && was.factorEdited(req.Inputs) {
+	declared.OnExisting = func(current kafka.Topic) { res.Output.Adopted = t.adopt(ctx, req.Inputs, current) }
+	if was := update.Predecessor[TopicState](ctx, t.env.update); was.Applied != nil && was.factorEdited(req.Inputs) {
 		declared.Reassigns = t.mayReassign(req.Inputs)
 	}
 	if req.DryRun {
@@ -230,8 +239,12 @@ func (t Topic) Create(ctx context.Context, req infer.CreateRequest[TopicArgs]) (
 // Update increases the partition count, and changes the topic's configs and replication factor.
 func (t Topic) Update(ctx context.Context, req infer.UpdateRequest[TopicArgs, TopicState]) (infer.UpdateResponse[TopicState], error) {
 	res := infer.UpdateResponse[TopicState]{Output: req.Inputs.applied()}
+	res.Output.Adopted = req.State.ownership().adoptedAfter(ctx, req.Inputs)
 	var err error
 	if res.Output.ClusterID, err = t.env.checkClientChange(ctx, req.Inputs, req.State.ClusterID); err != nil {
+		if req.DryRun && req.Inputs.sameAs(req.State.TopicArgs) { // the diff has warned
+			return infer.UpdateResponse[TopicState]{Output: req.State}, nil
+		}
 		return res, err
 	}
 	declared := t.declared(ctx, req.Inputs)
@@ -274,7 +287,7 @@ func (t Topic) ensure(ctx context.Context, a TopicArgs, declared topics.Topic, g
 			err = lifecycle.UnfinishedError(hint.Message(err))
 		}
 	}()
-	if kept, err := t.keptByRepair(ctx, a); kept || err != nil {
+	if kept, err := t.keptByRepair(ctx, a, declared); kept || err != nil {
 		return err
 	}
 	admin, err := a.admin(ctx, t.env)
@@ -303,7 +316,7 @@ func (t Topic) Read(ctx context.Context, req infer.ReadRequest[TopicArgs, TopicS
 	} else if err != nil {
 		return infer.ReadResponse[TopicArgs, TopicState]{}, err
 	}
-	state := TopicState{ClusterID: clusterID, Applied: req.State.Applied, Reassigning: req.State.Reassigning}
+	state := TopicState{ClusterID: clusterID, Adopted: req.State.Adopted, Applied: req.State.Applied, Reassigning: req.State.Reassigning}
 	if state.Applied == nil {
 		state.Applied = a.shape()
 	}
@@ -338,8 +351,8 @@ func (t Topic) Read(ctx context.Context, req infer.ReadRequest[TopicArgs, TopicS
 		state.AddDrift(a.Name, kafka.Drift(state.Applied.topic(a.Name), current))
 		a.Partitions, a.ReplicationFactor, a.Config = int(current.Partitions), int(current.ReplicationFactor), observedConfig(a.Config, current.Config)
 	}
-	t.planRemoval(ctx, a)
 	state.TopicArgs = a
+	t.planRemoval(ctx, state)
 	if err = nil; value(state.Reassigning) { // Kafka reports the new factor before all partitions have it
 		err = lifecycle.UnfinishedError("the change of the replication factor is unfinished")
 	}
@@ -358,15 +371,11 @@ func observedConfig(declared, current map[string]string) map[string]string {
 	return kafka.AsWritten(declared, current)
 }
 
-// Delete deletes the topic if deleteData was set, and otherwise leaves it in the cluster.
+// Delete deletes the topic unless [Topic.retentionReason] applies.
 func (t Topic) Delete(ctx context.Context, req infer.DeleteRequest[TopicState]) (infer.DeleteResponse, error) {
 	a := req.State.TopicArgs
-	if reason := t.retentionReason(a); reason != "" && len(a.Brokers) == 0 {
-		recorder.Warn(ctx, fmt.Sprintf("topic %s and its records stay in the cluster, because %s", a.Name, reason))
-		return infer.DeleteResponse{}, nil
-	} else if reason != "" {
-		recorder.Warn(ctx, fmt.Sprintf("topic %s is no longer declared but was not deleted, because %s; add it back to the stack "+
-			"file to manage it again, or delete it and its records with `ops topic delete %s`", a.Name, reason, a.Name))
+	if reason := t.retentionReason(req.State); reason != "" {
+		recorder.Warn(ctx, t.keptWarning(ctx, req.State, reason))
 		return infer.DeleteResponse{}, nil
 	}
 	if err := t.env.checkClientDeletion(ctx, req.State); err != nil {
@@ -415,13 +424,16 @@ func (t Topic) redact(ctx context.Context, a TopicArgs) {
 
 // keptByRepair reports whether a repair must not change a topic, because it exists. The refresh does not know that if the
 // brokers were down, or if the topic was created again after an earlier refresh.
-func (t Topic) keptByRepair(ctx context.Context, a TopicArgs) (bool, error) {
+func (t Topic) keptByRepair(ctx context.Context, a TopicArgs, declared topics.Topic) (bool, error) {
 	if !t.env.Repair.keepsTopic(a.Name) {
 		return false, nil
 	}
-	_, err := t.describe(ctx, a)
+	current, err := t.describe(ctx, a)
 	if errors.Is(err, kafka.ErrNoTopic) {
 		return false, nil
+	}
+	if err == nil && declared.OnExisting != nil {
+		declared.OnExisting(current)
 	}
 	return err == nil, err
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 
 	p "github.com/pulumi/pulumi-go-provider"
@@ -12,6 +13,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
 	"weir/infra/provider/internal/adapter"
+	"weir/infra/provider/internal/recorder"
 	"weir/infra/provider/internal/update"
 	"weir/provision/kafka"
 	"weir/provision/kafka/client/appclient"
@@ -32,13 +34,30 @@ func listsNoBrokers(properties property.Map) bool {
 }
 
 // diff also checks the cluster's identity, because the configuration can be pointed at another cluster that has a topic with the same name.
+// An unreachable cluster and a missing permission do not fail the diff, because the same update may start the brokers or grant it.
 func (t Topic) diff(ctx context.Context, req p.DiffRequest, compare update.Diff) (p.DiffResponse, error) {
-	if listsNoBrokers(req.Inputs) {
-		if _, err := t.env.clientIn(ctx, adapter.TextAt(req.State, clusterIDKey)); err != nil {
-			return p.DiffResponse{}, err
-		}
+	res, err := compare(ctx, req)
+	if err != nil || !listsNoBrokers(req.Inputs) {
+		return res, err
 	}
-	return compare(ctx, req)
+	name := adapter.TextAt(req.State, "name")
+	client, err := t.env.clientIn(ctx, adapter.TextAt(req.State, clusterIDKey))
+	if err != nil && !isUnreachable(err) {
+		return res, err
+	} else if err == nil {
+		err = client.Require(ctx, name, "DescribeConfigs")
+	}
+	if err != nil {
+		recorder.Warn(ctx, "topic "+name+" was not compared with the cluster: "+hint.Message(err))
+		res.HasChanges = res.HasChanges || !isUnreachable(err) // the update checks again
+	}
+	return res, nil
+}
+
+// sameAs reports whether two versions of the inputs differ at most in the computed one.
+func (t TopicArgs) sameAs(other TopicArgs) bool {
+	other.Unreachable = t.Unreachable
+	return reflect.DeepEqual(t, other)
 }
 
 // WireDependencies keeps the cluster id known in a preview.

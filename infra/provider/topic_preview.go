@@ -18,13 +18,14 @@ import (
 	"weir/provision/kafka/data/expiry"
 	"weir/provision/kafka/data/topics"
 	"weir/provision/machine"
+	"weir/provision/message/hint"
 	"weir/provision/workstation/runlog"
 )
 
 // planCluster records a plan whose steps apply to the cluster rather than to a machine.
-func planCluster(ctx context.Context, plan runlog.Plan, unreachable *string, steps ...machine.Step) {
+func planCluster(ctx context.Context, plan runlog.Plan, unreachable *string, steps []machine.Step, remarks ...string) {
 	plan.Machines = []fleet.MachinePlan{{Plan: machine.Plan{Steps: steps}, Unreachable: value(unreachable)}}
-	recorder.Preview(ctx, plan)
+	recorder.Preview(ctx, plan, remarks...)
 }
 
 // previewCreation records the plan for Create. The topic may already exist without being in the state, in which
@@ -33,18 +34,19 @@ func planCluster(ctx context.Context, plan runlog.Plan, unreachable *string, ste
 func (t Topic) previewCreation(ctx context.Context, want TopicArgs, declared topics.Topic) error {
 	current, err := t.describe(ctx, want)
 	if err == nil {
+		declared.OnExisting(current)
 		found := want
 		found.Partitions, found.ReplicationFactor, found.Config = int(current.Partitions), int(current.ReplicationFactor), current.Config
 		return t.previewChange(ctx, want, declared, found)
 	}
 	t.redact(ctx, want)
-	var plan runlog.Plan
+	var remark string
 	if !errors.Is(err, kafka.ErrNoTopic) {
-		plan.Note = "if the topic already exists, it will be adopted"
+		remark = "if the topic already exists, it will be adopted"
 	} else if err := t.checkCreate(ctx, want, declared); err != nil {
 		return err
 	}
-	planCluster(ctx, plan, nil, declared.CreateStep())
+	planCluster(ctx, runlog.Plan{}, nil, []machine.Step{declared.CreateStep()}, remark)
 	return ctx.Err()
 }
 
@@ -62,14 +64,14 @@ func (t Topic) checkCreate(ctx context.Context, a TopicArgs, declared topics.Top
 func (t Topic) previewChange(ctx context.Context, want TopicArgs, declared topics.Topic, current TopicArgs) error {
 	t.redact(ctx, want)
 	if t.env.Repair.keepsTopic(want.Name) {
-		planCluster(ctx, runlog.Plan{}, current.Unreachable)
+		planCluster(ctx, runlog.Plan{}, current.Unreachable, nil)
 		return nil
 	}
 	c := declared.Plan(current.topic())
 	expiries, err := t.previewExpiry(ctx, declared, current)
 	plan := runlog.Plan{Expiries: expiries}
 	if c.Partitions > 0 {
-		plan.Note = kafka.KeyRemappingWarning
+		plan.Note = kafka.KeyRemappingWarning + "; this cannot be undone"
 	}
 	if len(c.Refused) > 0 {
 		plan.Unknown = "the declared change cannot be applied to this topic; see the error for details"
@@ -77,7 +79,7 @@ func (t Topic) previewChange(ctx context.Context, want TopicArgs, declared topic
 	if len(c.Later) > 0 && current.Unreachable == nil {
 		t.previewReassignment(ctx, want, current, &c.Later[0])
 	}
-	planCluster(ctx, plan, current.Unreachable, append(c.Steps, c.Later...)...)
+	planCluster(ctx, plan, current.Unreachable, append(c.Steps, c.Later...))
 	if len(c.Refused) > 0 {
 		return errors.New(strings.Join(c.Refused, "; "))
 	}
@@ -104,26 +106,37 @@ func (t Topic) previewExpiry(ctx context.Context, declared topics.Topic, current
 }
 
 // planRemoval records the plan for Delete.
-func (t Topic) planRemoval(ctx context.Context, a TopicArgs) {
+func (t Topic) planRemoval(ctx context.Context, s TopicState) {
+	a := s.TopicArgs
 	t.redact(ctx, a)
-	if reason := t.retentionReason(a); reason != "" {
-		planCluster(ctx, runlog.Plan{Removal: true, Note: "the topic and its records are kept: " + reason}, a.Unreachable)
+	if reason := t.retentionReason(s); reason != "" {
+		if s.ownership() == (ownership{Adopted: true, DeleteData: true}) {
+			reason += "; --yes-delete-data would delete it"
+		}
+		planCluster(ctx, runlog.Plan{Removal: true, Note: "the topic and its records are kept: " + reason}, a.Unreachable, nil)
 		return
 	}
-	plan := runlog.Plan{Removal: true}
+	plan, override := runlog.Plan{Removal: true}, ""
+	if value(s.Adopted) {
+		override = "this stack adopted the topic instead of creating it, but --yes-delete-data deletes it"
+	}
 	if v := kafka.VersionOrDefault(valueOr(a.KafkaVersion, kafka.DefaultVersion)); !v.Features.Has(kafka.TopicDeletion) {
 		plan.Note = "Kafka " + v.Name + " deletes topics only if delete.topic.enable is true"
 	}
-	planCluster(ctx, plan, a.Unreachable, t.declared(ctx, a).DeleteStep())
+	planCluster(ctx, plan, a.Unreachable, []machine.Step{t.declared(ctx, a).DeleteStep()}, override)
 }
 
 func (t Topic) removalWarnings(ctx context.Context, req p.CheckRequest) (all []string) {
+	state := req.State // without a refresh, it has only the inputs
+	if stored, found := t.env.update.Stored.With(update.Identity{Kind: topicKind, Name: adapter.TextAt(state, "name")})[req.Urn]; found {
+		state = stored
+	}
 	switch was := adapter.TextAt(req.State, "name"); {
 	case was == "":
 	case req.Inputs.Get("name").IsComputed():
-		all = []string{"if its name changes, " + t.env.describeRemoval(was, req.State)}
+		all = []string{"if its name changes, " + t.describeRemoval(ctx, state)}
 	case was != adapter.TextAt(req.Inputs, "name"):
-		all = []string{t.env.describeRemoval(was, req.State)}
+		all = []string{t.describeRemoval(ctx, state)}
 	}
 	if update.ScopeOf(req.Urn) != "" { // the brokers warn of its removal
 		return all
@@ -131,13 +144,14 @@ func (t Topic) removalWarnings(ctx context.Context, req p.CheckRequest) (all []s
 	return append(all, deleteDataWarning(ctx, req)...)
 }
 
-// describeRemoval describes the effect of deleting a topic's resource. state is empty if it is unknown.
-func (e *Env) describeRemoval(name string, state property.Map) string {
-	if state.Len() == 0 {
-		return fmt.Sprintf("removing topic %s deletes all its records if deleteData was set; to check that, run `ops preview`", name)
+// describeRemoval describes the effect of deleting a topic's resource.
+func (t Topic) describeRemoval(ctx context.Context, state property.Map) string {
+	s := adapter.Decode[TopicState](state)
+	if reason := t.retentionReason(s); reason != "" {
+		return fmt.Sprintf("removing topic %s keeps it and its records in the cluster, because %s", s.Name, reason)
 	}
-	if reason := (Topic{e}).retentionReason(adapter.Decode[TopicArgs](state)); reason != "" {
-		return fmt.Sprintf("removing topic %s keeps it and its records in the cluster, because %s", name, reason)
-	}
-	return fmt.Sprintf("removing topic %s deletes it and all its records, unless another resource declares it", name)
+	return fmt.Sprintf("removing topic %s deletes it and all its records (%s), unless another resource in this stack declares it\n%s",
+		s.Name, t.records(ctx, s.TopicArgs), hint.Line(safeMove))
 }
+
+const safeMove = "to move it to another stack, first apply deleteData: false here, then remove it, and import it there (" + ownershipManual + ")"

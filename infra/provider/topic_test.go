@@ -171,7 +171,7 @@ func TestTopicDelete_RequiresDeleteDataAndConfirmation(t *testing.T) {
 		if !c.own {
 			a.Brokers[0].Connection.Container = &yes
 		}
-		if why := (Topic{&Env{Options: Options{KeepData: c.keep}}}).retentionReason(a); (why != "") != c.stays {
+		if why := (Topic{&Env{Options: Options{KeepData: c.keep}}}).retentionReason(a.applied()); (why != "") != c.stays {
 			t.Errorf("%s: got %q, want that it stays %t", c.name, why, c.stays)
 		}
 	}
@@ -210,7 +210,7 @@ func TestTopic_ProtectsInternalTopics(t *testing.T) {
 			}
 		})
 	}
-	if (Topic{&Env{}}).retentionReason(TopicArgs{Name: "connect-offsets", DeleteData: new(true)}) == "" {
+	if (Topic{&Env{}}).retentionReason(TopicArgs{Name: "connect-offsets", DeleteData: new(true)}.applied()) == "" {
 		t.Error("deleteData deletes an internal topic")
 	}
 }

@@ -267,7 +267,7 @@ func (u User) Read(ctx context.Context, req infer.ReadRequest[UserArgs, UserStat
 		state.AddDrift(a.Name, drift)
 		a.retainObserved(current)
 	}
-	planCluster(ctx, runlog.Plan{Removal: true}, a.Unreachable, user.PlanRemoval(state.stored(), current).Steps()...)
+	planCluster(ctx, runlog.Plan{Removal: true}, a.Unreachable, user.PlanRemoval(state.stored(), current).Steps())
 	state.UserArgs = a
 	return infer.ReadResponse[UserArgs, UserState]{ID: req.ID, Inputs: a, State: state}, nil
 }
@@ -300,20 +300,20 @@ func (u User) redact(ctx context.Context, a UserArgs, l *UserLogin) {
 func (u User) preview(ctx context.Context, a UserArgs, previous UserState) error {
 	u.redact(ctx, a, previous.Login)
 	if slices.Contains(adapter.UnknownInputs(ctx), "brokers") {
-		planCluster(ctx, runlog.Plan{Unknown: lifecycle.UnknownPlan}, nil)
+		planCluster(ctx, runlog.Plan{Unknown: lifecycle.UnknownPlan}, nil, nil)
 		return nil
 	}
-	current, note, unless := access.User{}, "if the user already exists, its passwords and manually added ACLs are kept", ""
+	current, remark, unless := access.User{}, "if the user already exists, its passwords and manually added ACLs are kept", ""
 	user, newCluster := u.declared(ctx, a), false
 	if a.Brokers, newCluster = u.env.existingBrokers(a.Brokers); !newCluster {
 		connected, found, err := u.describe(ctx, a)
 		if err != nil && previous.Applied != nil {
 			reason := err.Error()
-			planCluster(ctx, runlog.Plan{}, &reason)
+			planCluster(ctx, runlog.Plan{}, &reason, nil)
 			return ctx.Err()
 		}
 		if err == nil {
-			user, current, note = connected, found, ""
+			user, current, remark = connected, found, ""
 			if err := user.CheckSubnets(ctx, current); err != nil && !u.env.Finalizes() { // Finish raises the feature levels first
 				return err
 			}
@@ -331,10 +331,11 @@ func (u User) preview(ctx context.Context, a UserArgs, previous UserState) error
 	if unless != "" && plan.Login != nil { // the first step sets the password
 		steps[0].Detail = unless
 	}
+	var note string
 	if value(previous.Passwordless) && a.PasswordPort != nil {
-		note = "its client certificates stay valid until they expire (docs/users.md#revoke-a-client-certificate)"
+		remark, note = "", "its client certificates stay valid until they expire (docs/users.md#revoke-a-client-certificate)"
 	}
-	planCluster(ctx, runlog.Plan{Note: note}, previous.Unreachable, steps...)
+	planCluster(ctx, runlog.Plan{Note: note}, previous.Unreachable, steps, remark)
 	return ctx.Err()
 }
 
@@ -352,7 +353,7 @@ func (u User) describe(ctx context.Context, a UserArgs) (user users.User, curren
 // Create creates the user, or adopts an existing user with the same name.
 func (u User) Create(ctx context.Context, req infer.CreateRequest[UserArgs]) (infer.CreateResponse[UserState], error) {
 	res := infer.CreateResponse[UserState]{ID: req.Inputs.Name, Output: UserState{UserArgs: req.Inputs}}
-	inherited := update.Predecessor[UserState](ctx).inheritedBy(req.Inputs)
+	inherited := update.Predecessor[UserState](ctx, u.env.update).inheritedBy(req.Inputs)
 	if req.DryRun {
 		return res, u.preview(ctx, req.Inputs, inherited)
 	}

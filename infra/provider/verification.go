@@ -19,7 +19,9 @@ import (
 	"weir/infra/provider/internal/recorder"
 	"weir/infra/provider/internal/update"
 	"weir/provision/inventory"
+	"weir/provision/kafka/access"
 	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/client/adminpool"
 	"weir/provision/message/hint"
 )
 
@@ -71,6 +73,9 @@ func (v Verification) diff(ctx context.Context, req p.DiffRequest, _ update.Diff
 // run postpones a failure while topics or users have yet to be removed, because the engine would skip those removals.
 func (v Verification) run(ctx context.Context, a VerificationArgs, last VerificationState, preview bool) (VerificationState, error) {
 	state := VerificationState{VerificationArgs: a}
+	if preview && v.env.Driver == PulumiCLI {
+		v.review(ctx, last.Inventory, a.Inventory)
+	}
 	if preview || v.env.Driver == Ops {
 		state.FailedAt = last.FailedAt // ops may skip its checks
 		return state, nil
@@ -85,12 +90,20 @@ func (v Verification) run(ctx context.Context, a VerificationArgs, last Verifica
 		return state, nil
 	}
 	state.FailedAt = new(time.Now().UTC().Format(time.RFC3339))
-	if removed := v.removals(ctx, last); len(removed) > 0 && ctx.Err() == nil {
+	if removed := v.removals(ctx, c.Name, last); len(removed) > 0 && ctx.Err() == nil {
 		v.postpone(ctx, c, removed)
 		recorder.Warn(ctx, "the cluster is not verified; the checks run again after the removal of topics and users")
 		return state, nil
 	}
 	return state, lifecycle.UnfinishedError(hint.Message(err))
+}
+
+// review prints the warnings that need both inventories, which no other resource has. The declared one can be unknown.
+func (v Verification) review(ctx context.Context, applied, declared string) {
+	var was, now inventory.Cluster
+	if json.Unmarshal([]byte(applied), &was) == nil && json.Unmarshal([]byte(declared), &now) == nil && len(was.Backups) > 0 {
+		recorder.WarnUnderCLI(ctx, v.env.CLI.Review(ctx, was, now)...)
+	}
 }
 
 func (v Verification) check(ctx context.Context, c inventory.Cluster) error {
@@ -132,14 +145,18 @@ func (v Verification) deferred(ctx context.Context) (all []string) {
 }
 
 // removals returns the topics and users that the engine has yet to delete. Without a refresh, the last inventory lists the candidates.
-func (v Verification) removals(ctx context.Context, last VerificationState) (all []update.Identity) {
+// The first verification has none, and asks the brokers.
+func (v Verification) removals(ctx context.Context, name string, last VerificationState) (all []update.Identity) {
 	for _, kind := range []update.Kind{topicKind, userKind} {
 		for _, outputs := range v.env.update.Stored.InScope(ctx, kind) {
 			all = append(all, update.Identity{Kind: kind, Name: adapter.TextAt(outputs, "name")})
 		}
 	}
 	var was inventory.Cluster
-	if len(v.env.update.Stored.InScope(ctx, kafkaKind)) == 0 && json.Unmarshal([]byte(last.Inventory), &was) == nil {
+	if len(v.env.update.Stored.InScope(ctx, kafkaKind)) == 0 {
+		if json.Unmarshal([]byte(last.Inventory), &was) != nil {
+			all = append(all, v.usersInKafka(ctx, name)...)
+		}
 		for _, t := range was.Topics {
 			all = append(all, update.Identity{Kind: topicKind, Name: t.Name})
 		}
@@ -150,6 +167,31 @@ func (v Verification) removals(ctx context.Context, last VerificationState) (all
 	return slices.DeleteFunc(all, func(i update.Identity) bool {
 		return slices.ContainsFunc(slices.Collect(maps.Keys(v.env.update.Declared.With(i))), func(urn resource.URN) bool { return update.ScopeOf(urn) == update.Scope(ctx) })
 	})
+}
+
+// usersInKafka returns the users that have a password or an ACL. If the brokers do not respond, no user can be removed either.
+func (v Verification) usersInKafka(ctx context.Context, name string) (all []update.Identity) {
+	change, err := v.env.brokers.From(v.env.update, kafkaIdentity(name))
+	if err != nil {
+		return nil
+	}
+	admin, err := change.declared.admin(v.env)
+	if err != nil {
+		return nil
+	}
+	ctx, cancel := adminpool.LimitDescribe(ctx)
+	defer cancel()
+	passwords, _ := admin.Passwords(ctx)
+	for user := range passwords {
+		all = append(all, update.Identity{Kind: userKind, Name: user})
+	}
+	rules, _ := admin.Rules(ctx, "")
+	for _, rule := range rules {
+		if user, ok := access.ParsePrincipal(rule.Principal); ok {
+			all = append(all, update.Identity{Kind: userKind, Name: user})
+		}
+	}
+	return all
 }
 
 // postpone repeats the checks after the last removal. Deleting that resource again after a failure is harmless.

@@ -12,7 +12,7 @@ import (
 	"weir/infra/weir/internal"
 )
 
-// Topic is a Kafka topic. Deleting the resource deletes the topic and its messages only if deleteData was already set.
+// Topic is a Kafka topic. Deleting the resource deletes the topic and its messages only if deleteData was already set, and the topic was not adopted.
 //
 // ## Example Usage
 //
@@ -26,6 +26,8 @@ import (
 type Topic struct {
 	pulumi.CustomResourceState
 
+	// Whether the topic existed before the resource, in which case deleting the resource keeps it. An import, or a change of deleteData from false to true, clears it.
+	Adopted pulumi.BoolPtrOutput `pulumi:"adopted"`
 	// The settings that were last applied to the topic. They are stored separately because a refresh replaces the inputs with the observed values.
 	Applied TopicShapePtrOutput `pulumi:"applied"`
 	// The arguments from before an unfinished change, which some machines may still reflect.
@@ -210,6 +212,11 @@ func (o TopicOutput) ToTopicOutput() TopicOutput {
 
 func (o TopicOutput) ToTopicOutputWithContext(ctx context.Context) TopicOutput {
 	return o
+}
+
+// Whether the topic existed before the resource, in which case deleting the resource keeps it. An import, or a change of deleteData from false to true, clears it.
+func (o TopicOutput) Adopted() pulumi.BoolPtrOutput {
+	return o.ApplyT(func(v *Topic) pulumi.BoolPtrOutput { return v.Adopted }).(pulumi.BoolPtrOutput)
 }
 
 // The settings that were last applied to the topic. They are stored separately because a refresh replaces the inputs with the observed values.

@@ -133,8 +133,12 @@ cat client/ca.pem client/ca.pem | pulumi config set --plaintext weir:caCertifica
 	s.app.edit(t, "__main__.py", `"first"`, `"second"`, "provider=", "delete_before_replace=True, provider=")
 	s.app.must(t, 0, pulumiUp)
 	s.app.edit(t, "__main__.py", `"second"`, `"third"`, `"orders"`, `"renamed"`)
-	wantAll(t, s.app.must(t, 0, pulumiUp+" --refresh=false"), "keeps its records")
+	wantAll(t, s.app.must(t, 0, pulumiUp+" --refresh=false"), "keeps its records", "already exists with 100 records")
 	s.wantRecords(t)
+	for _, values := range [][]string{{"data=True", "data=False"}, {"data=False", "data=True"}} { // claims the adopted topic
+		s.app.edit(t, "__main__.py", values...)
+		s.app.must(t, 0, pulumiUp)
+	}
 }
 
 func (s twoStacks) remove(t *testing.T) {

@@ -38,6 +38,8 @@ type programFile struct {
 	// provider process, and another route to the broker.
 	Topic       string
 	OwnProvider bool
+	// ClientTopic, if set, names a topic that is managed with the credentials of shop.
+	ClientTopic string
 	// DeleteBeforeReplace sets that option on everything but the containers. Hold stops the update before its deletions.
 	DeleteBeforeReplace, Hold bool
 }

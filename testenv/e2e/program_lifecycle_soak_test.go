@@ -90,6 +90,14 @@ func TestProgram_Verification_Soak(t *testing.T) {
 		wantAll(t, s.run(t, 0, "ops repair --yes --no-verify"), "no changes")
 		wantAll(t, s.run(t, 0, "pulumi preview"), "events/verification update", "1 to update")
 	})
+	step(t, "the first checks do not keep a user", func(t *testing.T) {
+		users["guest"], s.Cluster["verify"] = users["leaver"], false
+		s.run(t, 0, pulumiUp)
+		delete(users, "guest")
+		s.Cluster["verify"] = true
+		wantAll(t, s.run(t, pulumiFailed, pulumiUp+" --refresh=false"), "the removals are complete", unhealthy)
+		wantNone(t, s.run(t, 0, "ops acl list"), "guest")
+	})
 	step(t, "failed checks do not keep a user", func(t *testing.T) {
 		delete(users, "leaver")
 		failure := s.run(t, pulumiFailed, pulumiUp+" --refresh=false")

@@ -149,6 +149,7 @@ func TestProcedures(t *testing.T) {
 func TestComponent(t *testing.T) {
 	t.Run("Component_GoExampleSurvivesReplacedMachine", testComponent_GoExampleSurvivesReplacedMachine)
 	t.Run("Program_KeepsDeclaredObjects", testProgram_KeepsDeclaredObjects)
+	t.Run("Program_DeletesOnlyItsOwnTopics", testProgram_DeletesOnlyItsOwnTopics)
 	t.Run("Program_PreviewNamesLosses", testProgram_PreviewNamesLosses)
 	t.Run("Program_HintsWorkAfterFaults", testProgram_HintsWorkAfterFaults)
 	t.Run("Program_ConfirmsIrreversibleSteps", testProgram_ConfirmsIrreversibleSteps)

@@ -57,7 +57,7 @@ func withTarget(a *app.App, c hint.Command) string {
 	}
 	needed := slices.Contains(clusterCommands, subject(words)) || a.Inventory == "" && slices.Contains(stackCommands, subject(words))
 	if a.IsClient() {
-		needed = worksAsClient(words) && !slices.Contains(flags, "--client-config") && !slices.Contains(flags, "--bootstrap-server")
+		needed = worksAsClient(words)
 	}
 	option := ""
 	if needed && !slices.Contains(flags, "--stack") {
@@ -66,7 +66,7 @@ func withTarget(a *app.App, c hint.Command) string {
 	if a.ClusterName != "" && selectsCluster(subject(words)) && !slices.Contains(flags, "--cluster") {
 		option += " --cluster " + remote.Quote(a.ClusterName)
 	}
-	if option == "" || slices.Contains(flags, "--inventory") {
+	if option == "" || slices.Contains(flags, "--inventory") || slices.Contains(flags, "--client-config") || slices.Contains(flags, "--bootstrap-server") {
 		return strings.Join(words, " ")
 	}
 	command, _, err := New(&app.App{Console: &ui.Console{}}).Find(words)

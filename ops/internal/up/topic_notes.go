@@ -4,7 +4,9 @@ import (
 	"context"
 
 	"weir/ops/internal/components"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/up/plan"
+	"weir/provision/inventory"
 )
 
 // noteTopics shows the components' notes about the topics that a plan removes or creates.
@@ -28,4 +30,28 @@ func (a commands) noteTopics(ctx context.Context, d plan.Document) {
 	for _, note := range components.TopicNotes(ctx, s, removed, created) {
 		a.Console.Note(note)
 	}
+}
+
+// ReviewForPulumi returns the components' notes about a change, for the provider.
+func ReviewForPulumi(ctx context.Context, applied, declared inventory.Cluster) []string {
+	s, err := opsconn.Open(ctx, applied, opsconn.Options{})
+	if err != nil {
+		return []string{"cannot check how the change affects the backups: " + err.Error()}
+	}
+	defer s.Close()
+	notes := components.TopicNotes(ctx, s, topicsOnlyIn(applied, declared), topicsOnlyIn(declared, applied))
+	return append(notes, components.JobWarnings(ctx, s, declared)...)
+}
+
+func topicsOnlyIn(c, other inventory.Cluster) (names []string) {
+	known := map[string]bool{}
+	for _, t := range other.Topics {
+		known[t.Name] = true
+	}
+	for _, t := range c.Topics {
+		if !known[t.Name] {
+			names = append(names, t.Name)
+		}
+	}
+	return names
 }

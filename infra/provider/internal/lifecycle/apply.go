@@ -36,8 +36,8 @@ type Guarded struct {
 	Pacing fleet.Pacing
 	// Expiries lists the records that the change expires.
 	Expiries []expiry.Expiry
-	// Notes, if not nil, returns the remarks that accompany a plan, or "".
-	Notes func(context.Context, fleet.Order) string
+	// Notes, if not nil, returns the harm that a plan can do, and its other remarks. Either can be empty.
+	Notes func(context.Context, fleet.Order) (harm, remarks string)
 }
 
 // Prerequisite is an operation that precedes a change. A preview shows its description instead of a plan.

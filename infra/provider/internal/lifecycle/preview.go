@@ -62,6 +62,7 @@ func (e *Env) preview(ctx context.Context, ts Targets, software *Software, x pre
 	}
 	if g.Prerequisite != nil {
 		a.Plan(runlog.Plan{Unknown: g.Prerequisite.String()})
+		recorder.WarnUnderCLI(ctx, g.Prerequisite.String())
 		return nil
 	}
 	x.pacing, x.ifNew = g.Pacing, g.IfNew
@@ -70,12 +71,22 @@ func (e *Env) preview(ctx context.Context, ts Targets, software *Software, x pre
 		err = errors.Join(err, plan.Script(ctx, e.Fleet.Holder, e.packs(software)))
 	}
 	plan.Machines = append(plan.Machines, cleanup...)
-	notes := []string{"", retainedDataNote(x.leaving)}
+	var harm, remarks string
 	if g.Notes != nil {
-		notes[0] = g.Notes(ctx, plan.Order)
+		harm, remarks = g.Notes(ctx, plan.Order)
 	}
-	recorder.Preview(ctx, runlog.Plan{Plan: plan, Expiries: g.Expiries, Note: strings.Join(slices.DeleteFunc(notes, func(note string) bool { return note == "" }), "; ")})
+	recorder.Preview(ctx, runlog.Plan{Plan: plan, Expiries: g.Expiries, Note: harm}, remarks, retainedDataNote(x.leaving))
+	recorder.WarnUnderCLI(ctx, plan.SideEffects(len(x.had) > 0 && storesData(ts))...)
 	return err
+}
+
+func storesData(ts Targets) bool {
+	for _, t := range ts {
+		if slices.ContainsFunc(t.State.Directories, func(d machine.Directory) bool { return d.Data }) {
+			return true
+		}
+	}
+	return false
 }
 
 // plan returns the steps of a change and their order, with an error if the change would be refused. g can be nil.

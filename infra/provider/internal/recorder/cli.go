@@ -30,11 +30,17 @@ func Render(ctx context.Context, text string) string {
 	return text
 }
 
-// Preview records a plan. Under the Pulumi CLI, it warns about the effects that a diff of the inputs does not show.
-func Preview(ctx context.Context, plan runlog.Plan) {
+// Preview records a plan. Under the Pulumi CLI, it warns about the effects that a diff of the inputs does not show, including
+// the plan's note. remarks are harmless additions to that note, which only ops shows.
+func Preview(ctx context.Context, plan runlog.Plan, remarks ...string) {
+	note := plan.Note
+	plan.Note = strings.Join(slices.DeleteFunc(append([]string{note}, remarks...), func(text string) bool { return text == "" }), "; ")
 	From(ctx).Plan(plan)
 	if !UnderCLI(ctx) || plan.Removal { // a refresh plans the removal of every resource
 		return
+	}
+	if note != "" {
+		Warn(ctx, note)
 	}
 	for _, e := range plan.Expiries {
 		Warn(ctx, "the update "+e.String())
@@ -49,6 +55,16 @@ func Preview(ctx context.Context, plan runlog.Plan) {
 		}
 	}
 	WarnOfDeferral(ctx, "the change will be deferred", deferred)
+}
+
+// WarnUnderCLI prints the warnings that ops derives from a plan itself.
+func WarnUnderCLI(ctx context.Context, warnings ...string) {
+	if !UnderCLI(ctx) {
+		return
+	}
+	for _, text := range warnings {
+		Warn(ctx, text)
+	}
 }
 
 // WarnOfDeferral completes a warning with the machines that miss a change, and the reason for each. It does nothing without any.

@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi/sdk/v3/go/common/resource"
@@ -26,6 +27,8 @@ type query struct {
 	Parent string
 	// ByClusterID requests the cluster ids of the resources at other locations.
 	ByClusterID bool
+	// Stored requests the stored resources instead of the declared ones.
+	Stored bool
 }
 
 // Claim is a resource that may manage an object. It holds no secret, because it is sent to other processes.
@@ -50,6 +53,9 @@ func DetailOf[T any](c Claim) (detail T, err error) {
 
 // claims responds to a query with the resources that this process has constructed or checked.
 func (s *State) claims(ctx context.Context, q query) (all []Claim) {
+	if q.Stored {
+		return s.claimsIn(ctx, &s.Stored, q)
+	}
 	for urn := range s.Constructed.With(q.Identity) {
 		if ScopeOf(urn) == q.Parent || !s.constructs(q.Parent) { // two Cluster resources of a program are two clusters
 			all = append(all, Claim{URN: urn, Constructed: true})
@@ -96,6 +102,22 @@ func (s *State) Successors(ctx context.Context, req p.DeleteRequest) (found []Cl
 		found, err = s.inSameCluster(ctx, req, checked)
 	}
 	return found, unchecked, err
+}
+
+// Predecessors returns the resources that have managed the object of a creation, in all of the engine's providers. Only a refresh,
+// a diff and deleteBeforeReplace reveal their state. The kind must have [Rules.ClusterID].
+func (s *State) Predecessors(ctx context.Context) ([]Claim, error) {
+	req, _ := ctx.Value(creationKey{}).(p.CreateRequest)
+	q := query{Identity: s.rules.identity(req.Urn, req.Properties), Locations: s.rules.of(req.Urn).Locations(req.Properties), ByClusterID: true, Stored: true}
+	others, err := s.siblings.Query(ctx, q)
+	replaced := slices.DeleteFunc(s.claimsIn(ctx, &s.Latest, q), func(c Claim) bool { return c.URN != req.Urn })
+	clusterID := sync.OnceValue(func() string {
+		id, _ := s.rules.of(req.Urn).ClusterID(ctx, req.Properties) // an unknown cluster matches none
+		return id
+	})
+	return slices.DeleteFunc(slices.Concat(append(others, s.claims(ctx, q), replaced)...), func(c Claim) bool {
+		return c.Elsewhere && (c.ClusterID == "" || c.ClusterID != clusterID())
+	}), err
 }
 
 // inSameCluster returns the claims whose brokers have the cluster id of a deleted resource.

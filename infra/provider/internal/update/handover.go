@@ -54,7 +54,7 @@ func WithHandover(provider p.Provider, s *State) p.Provider {
 	}
 	provider.Create = func(ctx context.Context, req p.CreateRequest) (p.CreateResponse, error) {
 		s.awaitsCreation.Store(req.Urn, false)
-		return create(withPredecessor(ctx, s, req), req)
+		return create(context.WithValue(ctx, creationKey{}, req), req)
 	}
 	provider.Delete = func(ctx context.Context, req p.DeleteRequest) error {
 		successors, unchecked, err := s.Successors(ctx, req)
@@ -104,18 +104,16 @@ func DeletesData(properties property.Map) bool {
 	return v.IsBool() && v.AsBool()
 }
 
-type predecessorKey struct{}
+// creationKey is the context key for the request of a creation.
+type creationKey struct{}
 
-// withPredecessor adds the stored state of a resource that manages the same object as a new one, if a refresh has read one.
-func withPredecessor(ctx context.Context, s *State, req p.CreateRequest) context.Context {
-	for _, state := range s.Stored.Like(req.Urn, req.Properties) {
-		return context.WithValue(ctx, predecessorKey{}, state)
+// Predecessor returns the state of a resource that has managed the object of a creation, if this process has seen one, or else the
+// zero value. Unlike [State.Predecessors], it includes secrets.
+func Predecessor[S any](ctx context.Context, s *State) (state S) {
+	if req, found := ctx.Value(creationKey{}).(p.CreateRequest); found {
+		for _, stored := range s.Stored.Like(req.Urn, req.Properties) {
+			return adapter.Decode[S](stored)
+		}
 	}
-	return ctx
-}
-
-// Predecessor returns the state from withPredecessor, or the zero value.
-func Predecessor[S any](ctx context.Context) S {
-	state, _ := ctx.Value(predecessorKey{}).(property.Map)
-	return adapter.Decode[S](state)
+	return state
 }

@@ -27,8 +27,8 @@ type Rules struct {
 	// Locations returns the places of the object. Resources with one identity and a common location manage the same object.
 	// It is nil for a phase of the update, which has no object to remove or hand over.
 	Locations func(property.Map) []string
-	// ClusterID is set for an object in Kafka's metadata, to which different locations can lead. It is only called if
-	// ComparesClusters is true for the resource that is deleted.
+	// ClusterID is set for an object in Kafka's metadata, to which different locations can lead. A deletion only calls it if
+	// ComparesClusters is true for the deleted resource.
 	ClusterID        func(context.Context, property.Map) (string, error)
 	ComparesClusters func(state property.Map) bool
 	// Recreated is true if deleteBeforeReplace really removes the object. Otherwise the replacement adopts it, to avoid an outage
@@ -65,6 +65,8 @@ type State struct {
 	ConnectorLocks Map[string, *sync.Mutex]
 	// WorkerLogins has the settings of the Connect workers' login for each cluster in which this update changes their names.
 	WorkerLogins Map[string, string]
+	// Counting is held while a topic's records are counted, because each count opens connections to the leaders.
+	Counting sync.Mutex
 	// BrokersExplained limits the explanation of a diff in the brokers' addresses to one message.
 	BrokersExplained sync.Once
 

@@ -32,16 +32,11 @@ func WriteSummary(to io.Writer, d Document, style table.Style) error {
 				w.line(2, "note: "+table.Clean(note))
 			}
 		}
-		if kind, _ := catalog.Resource(r.Type); r.Action == Change && kind.Stateful && len(r.Machines) > 0 &&
-			!slices.ContainsFunc(r.Machines, func(m fleet.MachinePlan) bool { return !installs(m) }) {
-			w.line(2, "note: this component is missing from all its machines and will be reinstalled; it starts empty unless its data still exists")
+		kind, _ := catalog.Resource(r.Type)
+		for _, effect := range r.SideEffects(r.Action == Change && kind.Stateful) {
+			w.line(2, table.Clean(effect))
 		}
 		for _, m := range r.Machines {
-			for _, s := range m.Steps {
-				if s.Scheduled {
-					w.line(2, table.Clean(fmt.Sprintf("%s on %s restarts because %s", s.Target, m.Machine, s.Detail)))
-				}
-			}
 			if m.Later != "" {
 				w.line(2, table.Clean(m.Machine)+" is deferred: "+table.Clean(m.Later))
 			}
@@ -50,26 +45,10 @@ func WriteSummary(to io.Writer, d Document, style table.Style) error {
 				w.line(2, w.style.Bad("not inspected: ")+table.Clean(m.Unreachable))
 			}
 		}
-		if names := removedSettings(r); len(names) > 0 {
-			w.line(2, table.Clean("removes the dynamic value of "+phrase.List(names)+" from the running brokers"))
-		}
 		w.sensitiveChanges(2, r)
 	}
 	_, err := io.WriteString(to, w.out.String())
 	return err
-}
-
-// removedSettings returns the dynamic broker settings that a resource's plan deletes. Someone may have set them manually.
-func removedSettings(r Resource) (names []string) {
-	for _, m := range r.Machines {
-		for _, s := range m.Steps {
-			if m.Machine != "" && s.Kind == "setting" && s.Action == machine.Remove {
-				names = append(names, s.Target)
-			}
-		}
-	}
-	slices.Sort(names)
-	return slices.Compact(names)
 }
 
 // summary writes the document's header: the number of changes and the services that they interrupt.

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"weir/ops/internal/ui/markdown"
@@ -136,19 +135,13 @@ func (w *writer) machine(m fleet.MachinePlan) {
 	case m.Assumed != "":
 		w.line(depth, w.style.Faint(table.Clean(m.Assumed)))
 	}
-	first := installs(m)
+	first := m.IsNew()
 	for _, s := range m.Steps {
 		if first && !w.all && s.Action == machine.Create && s.Diff != "" {
 			s.Diff, w.short = "", w.short || s.Kind == "file"
 		}
 		w.step(depth, m.Machine, s)
 	}
-}
-
-// installs reports whether the component is new on the machine, as indicated by a step that creates its
-// manifest.
-func installs(m fleet.MachinePlan) bool {
-	return slices.ContainsFunc(m.Steps, func(s machine.Step) bool { return s.Kind == "manifest" && s.Action == machine.Create })
 }
 
 func (w *writer) step(depth int, on string, s machine.Step) {

@@ -74,9 +74,17 @@ func Discover(ctx context.Context, access adminapi.Access, bootstrap []string, i
 	if errs == nil {
 		return k, nil
 	}
-	i := max(0, slices.IndexFunc(errs, func(err error) bool { return !remote.Refused(err) }))
+	i := max(0, slices.IndexFunc(errs, func(err error) bool { return !Unreachable(err) }))
 	err := fmt.Errorf("cannot connect to %s: %w", bootstrap[i], errs[i])
 	return nil, hint.Wrap(err, "%s", connectHint(err, id))
+}
+
+var errNoBrokers = errors.New("the metadata lists no brokers")
+
+// Unreachable reports whether err means that no broker is serving, as opposed to one that refuses the client.
+func Unreachable(err error) bool {
+	op, isNetwork := errors.AsType[*net.OpError](err)
+	return isNetwork && (op.Op == "dial" || op.Timeout()) || remote.Refused(err) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, errNoBrokers)
 }
 
 // connectHint names the setting that most likely caused a failure to connect.
@@ -121,7 +129,7 @@ func discover(ctx context.Context, access adminapi.Access, address string) (*inv
 		k.Brokers[advertised] = id
 	}
 	if len(k.Brokers) == 0 {
-		return nil, errors.New("the metadata lists no brokers")
+		return nil, errNoBrokers
 	}
 	if features.Finalised[metadataVersion] == 0 {
 		return k, nil

@@ -7,6 +7,7 @@ package clientconfig
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -34,8 +35,8 @@ type Config struct {
 	Warnings []string
 }
 
-// Load reads a properties file, or the directory that ops user credentials writes. servers replaces bootstrap.servers unless it is
-// empty. With an empty path, the connections are in plaintext.
+// Load reads a properties file, the directory that ops user credentials writes, or a Pulumi stack's configuration as JSON.
+// servers replaces bootstrap.servers unless it is empty. With an empty path, the connections are in plaintext.
 func Load(path, servers string) (Config, error) {
 	if info, err := os.Stat(path); err != nil || !info.IsDir() {
 		return loadFile(path, servers)
@@ -49,15 +50,15 @@ func Load(path, servers string) (Config, error) {
 	return c, err
 }
 
-// FromSettings is like [Load] for the settings of such a file.
-func FromSettings(values map[string]string) (Config, error) { return settings(values).config(".", "") }
-
 func loadFile(path, servers string) (c Config, err error) {
 	var text string
 	if path != "" {
 		if text, err = readFile(path); err != nil {
 			return c, fmt.Errorf("cannot read the client configuration: %w", err)
 		}
+	}
+	if stack := (stackConfig{}); json.Unmarshal([]byte(text), &stack) == nil {
+		return stack.load(servers)
 	}
 	s, err := parse(text)
 	if err == nil {

@@ -44,6 +44,8 @@ type Topic struct {
 	ExpireRecords       expiry.Consent
 	Report              func(machine.Event)
 	Warn                func(string)
+	// OnExisting, if set, is called when Apply finds that the topic exists, before any change.
+	OnExisting func(current kafka.Topic)
 }
 
 // Plan is the change of an existing topic.
@@ -147,6 +149,9 @@ func (t Topic) createOrUpdate(ctx context.Context, admin *cluster.Admin) (modifi
 		return false, refusal
 	} else if err != nil {
 		return false, err
+	}
+	if t.OnExisting != nil {
+		t.OnExisting(current)
 	}
 	p := t.Plan(current)
 	if len(p.Refused) > 0 {

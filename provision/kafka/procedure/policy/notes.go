@@ -34,17 +34,17 @@ type Guarded struct {
 	newVoters []string
 }
 
-// Notes returns the remarks that accompany a plan's steps, or "". It may query the cluster.
-func (g Guarded) Notes(ctx context.Context, order fleet.Order) string {
+// Notes returns the harm that a plan can do, and its other remarks. Either can be empty. It may query the cluster.
+func (g Guarded) Notes(ctx context.Context, order fleet.Order) (harm, remarks string) {
 	return g.notes(order, g.view(ctx, order))
 }
 
 // notes describes which brokers lose their log directories, which nodes
 // become voters, and the canary's traffic during the change. v is the current state of the cluster.
-func (g Guarded) notes(order fleet.Order, v cluster.View) string {
+func (g Guarded) notes(order fleet.Order, v cluster.View) (harm, remarks string) {
 	var all []string
 	if len(order.OneByOne) > 0 && len(g.emptied) > 0 {
-		all = append(all, "the brokers on "+strings.Join(g.emptied, ", ")+" will restart with different log directories and replicate any missing data from the other brokers")
+		harm = "the brokers on " + strings.Join(g.emptied, ", ") + " will restart with different log directories and replicate any missing data from the other brokers"
 	}
 	if len(g.newVoters) > 0 {
 		all = append(all, "new voters in the controller quorum: "+strings.Join(g.newVoters, ", "))
@@ -56,7 +56,7 @@ func (g Guarded) notes(order fleet.Order, v cluster.View) string {
 	if order.Unknown == "" && g.Probe != nil && g.Probe.Begins(v, machines) {
 		all = append(all, probe.Describe(len(g.Probe.Brokers)))
 	}
-	return strings.Join(all, "; ")
+	return harm, strings.Join(all, "; ")
 }
 
 // view returns the current state of the cluster. The view has no brokers if the query is unnecessary or fails.

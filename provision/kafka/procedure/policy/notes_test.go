@@ -49,7 +49,7 @@ func TestNotes_AnnouncesCanaryWrites(t *testing.T) {
 		{"version without CreateTopics", probed("0.8.2.1", false), restarts, serving, ""},
 		{"no guard", Guarded{}, restarts, serving, ""},
 	} {
-		if got := c.guard.notes(c.order, cluster.View{Brokers: c.brokers}); (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
+		if _, got := c.guard.notes(c.order, cluster.View{Brokers: c.brokers}); (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
 			t.Errorf("%s: got %q, want %q in it", c.name, got, c.want)
 		}
 	}
@@ -59,10 +59,10 @@ func TestNotes_ListsBrokersThatLoseLogDirs(t *testing.T) {
 	g := Guarded{Probe: Change{}.probe(rollOf(t, "3.9.2")), emptied: emptied(map[string]storage.Disk{
 		"a": {Dir: "/new", PreviousDirs: []string{"/old", "/older"}}, "b": {Dir: "/old", ExtraDirs: []string{"/new"}, PreviousDirs: []string{"/old"}}, "c": {Dir: "/new"},
 	})}
-	if got := g.notes(fleet.Order{OneByOne: []rollout.Turn{{Machine: "a"}}}, cluster.View{Brokers: map[int32]string{1: "a:9092"}}); !strings.HasPrefix(got, "the brokers on a will restart with different log directories") || !strings.Contains(got, "; during the change, a canary writes 10 records") {
+	if harm, got := g.notes(fleet.Order{OneByOne: []rollout.Turn{{Machine: "a"}}}, cluster.View{Brokers: map[int32]string{1: "a:9092"}}); !strings.HasPrefix(harm, "the brokers on a will restart with different log directories") || !strings.Contains(got, "during the change, a canary writes 10 records") {
 		t.Errorf("got %q, want the broker on a, and what is written", got)
 	}
-	if got := g.notes(fleet.Order{}, cluster.View{}); got != "" {
+	if harm, got := g.notes(fleet.Order{}, cluster.View{}); harm+got != "" {
 		t.Errorf("nothing restarts: got %q", got)
 	}
 }
@@ -95,7 +95,7 @@ func TestNotes_NamesNewVoters(t *testing.T) {
 		"unfinished change": {[]kafka.Spec{brokers(6), brokers(3)}, grown},
 		"five brokers":      {[]kafka.Spec{brokers(5)}, ""},
 	} {
-		if got := (Guarded{newVoters: newVoters(brokers(6), c.previous)}).notes(fleet.Order{}, cluster.View{}); got != c.want {
+		if _, got := (Guarded{newVoters: newVoters(brokers(6), c.previous)}).notes(fleet.Order{}, cluster.View{}); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}

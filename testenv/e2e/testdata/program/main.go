@@ -1,9 +1,11 @@
 // Command program is the Pulumi program of the tests that use only the Pulumi CLI. It declares what program.json describes.
+// In the stack named application, it declares the topics in topics.json instead.
 package main
 
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"strings"
@@ -16,6 +18,7 @@ import (
 // description has the fields of programFile in package e2e, which documents them.
 type description struct {
 	Network, Resource, Suffix, Topic       string
+	ClientTopic                            string
 	Machines                               int
 	Cluster                                map[string]any
 	OwnProvider, DeleteBeforeReplace, Hold bool
@@ -23,6 +26,9 @@ type description struct {
 
 func main() {
 	pulumi.Run(func(ctx *pulumi.Context) error {
+		if ctx.Stack() == "application" {
+			return declareClientTopics(ctx)
+		}
 		var d description
 		text, err := os.ReadFile("program.json")
 		if err == nil {
@@ -36,6 +42,18 @@ func main() {
 		}
 		return d.declare(ctx)
 	})
+}
+
+func declareClientTopics(ctx *pulumi.Context) error {
+	var topics map[string]map[string]any
+	text, err := os.ReadFile("topics.json")
+	if err == nil {
+		err = json.Unmarshal(text, &topics)
+	}
+	for name, inputs := range topics {
+		err = errors.Join(err, ctx.RegisterResource("weir:index:Topic", name, pulumi.ToMap(inputs), &weir.Topic{}))
+	}
+	return err
 }
 
 func deleteFirst(_ context.Context, r *pulumi.ResourceTransformArgs) *pulumi.ResourceTransformResult {
@@ -73,6 +91,11 @@ func (d description) declare(ctx *pulumi.Context) error {
 		}
 		created = append(created, topic.ID())
 	}
+	if d.ClientTopic != "" {
+		if err := d.declareClientTopic(ctx, &cluster); err != nil {
+			return err
+		}
+	}
 	if d.Hold {
 		ctx.Export("held", pulumi.All(created...).ApplyT(hold))
 	}
@@ -104,6 +127,20 @@ func (d description) declareTopics(ctx *pulumi.Context, cluster *weir.Cluster, v
 		return nil, err
 	}
 	return declare(d.Topic+"-retries", pulumi.Sprintf("%s-retries", topic.Name))
+}
+
+// declareClientTopic configures a provider from the cluster's outputs. It uses no typed inputs, so that older SDKs compile it.
+func (d description) declareClientTopic(ctx *pulumi.Context, cluster *weir.Cluster) error {
+	var provider weir.Provider
+	login := cluster.Users.MapIndex(pulumi.String("shop"))
+	if err := ctx.RegisterResource("pulumi:providers:weir", "client", pulumi.Map{
+		"bootstrapServers": cluster.BootstrapServers, "caCertificate": cluster.CaCertificate,
+		"username": pulumi.String("shop"), "password": login.Password(), "saslMechanism": login.Mechanism(),
+	}, &provider); err != nil {
+		return err
+	}
+	inputs := pulumi.Map{"name": pulumi.String(d.ClientTopic), "partitions": pulumi.Int(1), "replicationFactor": pulumi.Int(1)}
+	return ctx.RegisterResource("weir:index:Topic", d.ClientTopic, inputs, &weir.Topic{}, pulumi.Provider(&provider))
 }
 
 // hold blocks until the program is killed. The engine deletes nothing before the program has exited.
