@@ -78,7 +78,7 @@ var coverage = []struct{ feature, tests string }{
 	{"`ops test`", "NoRoute_CopyEnforcesACLs, OpsTest_RemovesClusterAfterKill, OpsTest_RunsInParallel"},
 	{"Containers without a route to their addresses", "NoRoute_CopyEnforcesACLs, NoRoute_ExamplesNeedTheirACL, NoRoute_StackSurvivesRestarts"},
 	{"TypeScript and Python programs, topics with a client's credentials, and `pulumi import`", "Examples_PlatformAndApplication"},
-	{"Renames, previews and consents with the Pulumi CLI", "Program_KeepsDeclaredObjects, Program_PreviewNamesLosses, Program_HintsWorkAfterFaults, Program_ConfirmsIrreversibleSteps, TestProgram_KeepsOtherComponents_Soak, TestProgram_UpgradesFromRelease_Soak"},
+	{"Renames, previews and consents with the Pulumi CLI", "Program_KeepsDeclaredObjects, Program_DeletesOnlyItsOwnTopics, Program_PreviewNamesLosses, Program_HintsWorkAfterFaults, Program_ConfirmsIrreversibleSteps, TestProgram_KeepsOtherComponents_Soak, TestProgram_UpgradesFromRelease_Soak"},
 	{"`Cluster` resources in Go and YAML", "Component_GoExampleSurvivesReplacedMachine, TestComponent_YAMLExample_Soak, TestManual_YAMLSnippetsPreview_Soak"},
 	{"Replica moves and verification with the Pulumi CLI", "TestProgram_Lifecycle_Soak, TestProgram_Verification_Soak"},
 	{"State in S3, with a mock server", "TestSharedStateInS3_Soak"},

@@ -30,7 +30,6 @@ import (
 	"weir/ops/internal/up/plan"
 	"weir/provision/fleet"
 	"weir/provision/inventory"
-	"weir/provision/kafka"
 	"weir/provision/machine"
 	"weir/provision/message/hint"
 	"weir/provision/release"

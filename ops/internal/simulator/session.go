@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
+	"github.com/rcrowley/go-metrics"
 
 	"weir/ops/internal/app"
 	"weir/ops/internal/simulator/model"
