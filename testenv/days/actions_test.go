@@ -61,6 +61,9 @@ func actions() []action {
 	}
 }
 
+// applicationWeight is the relative frequency of the second stack's actions.
+const applicationWeight = 36
+
 // act performs at least one step.
 func (d *day) act() {
 	var all []action
@@ -72,6 +75,9 @@ func (d *day) act() {
 			a.weight *= 3
 		}
 		all = append(all, slices.Repeat([]action{a}, a.weight)...)
+	}
+	if d.usesPulumi() && d.stopped == 0 && d.moving == "" {
+		all = append(all, slices.Repeat([]action{{run: (*day).actAsApplication}}, applicationWeight)...)
 	}
 	if len(d.observed.replicas) == 0 { // most actions need a topic
 		all = []action{{run: (*day).createTopic}, {run: (*day).createAsClient}, {run: (*day).editStackFile}}

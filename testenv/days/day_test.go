@@ -25,8 +25,9 @@ type day struct {
 	project project
 	// declared is the stack file's content.
 	declared declaration
-	// deletable holds the topics that a Pulumi program has declared with deleteData since its last complete update.
-	deletable map[string]bool
+	// owned models the state of that stack.
+	owned       *ownership
+	application application
 
 	// facts and records are the ledger.
 	facts   facts
@@ -53,7 +54,7 @@ type step struct {
 	// line is the command. If request is set, it is only the equivalent with Kafka's tools.
 	line    string
 	request func(context.Context, client) error
-	// effect changes the facts as the step does if it succeeds.
+	// effect changes the facts as the step does if it succeeds. The deletions of an update follow from its [ownership].
 	effect func(facts)
 	// optional is true if a successful step may skip parts of its effect.
 	optional bool
@@ -106,7 +107,9 @@ func (d *day) conclude(s step, r result, began time.Time) result {
 		d.fault(r, "the output has a stack trace or a formatting error")
 	}
 	before, assigned := d.facts, d.observed.replicas
-	d.checkFacts(s, r)
+	update := d.updateIn(s, r)
+	d.checkFacts(s, r, update)
+	d.checkOwnership(update, r, before)
 	d.checkAnnouncements(s, r, before)
 	d.checkPlacement(s, r, assigned)
 	d.checkRecords(r)
@@ -120,7 +123,7 @@ var (
 	commandWords = regexp.MustCompile(`^ops (topic|config|group|maintenance|disk|quorum|stack) \S+|^ops \S+|pulumi \S+|^(kafka|docker)\S*`)
 )
 
-func commandOf(line string) string { return commandWords.FindString(line) }
+func commandOf(line string) string { return commandWords.FindString(strings.TrimPrefix(line, "bin/")) }
 
 func (d *day) calm() bool { return d.stopped == 0 && d.moving == "" && len(d.maintenance) == 0 }
 
@@ -153,11 +156,13 @@ func (d *day) settle(check func(context.Context, client) ([]string, error)) (pro
 }
 
 // checkFacts checks the settings, replica counts and group positions. A step that failed may have taken effect in part.
-func (d *day) checkFacts(s step, r result) {
+func (d *day) checkFacts(s step, r result, update *stackUpdate) {
 	after := maps.Clone(d.facts)
 	if s.effect != nil {
 		s.effect(after)
 	}
+	certain, possible := update.deletions()
+	after = after.without(certain)
 	allowed := []facts{after}
 	if r.code != 0 || s.optional {
 		allowed = []facts{d.facts, after}
@@ -165,9 +170,7 @@ func (d *day) checkFacts(s step, r result) {
 	if s.request == nil {
 		allowed = append(allowed, withoutNamedSettings(after, r.output))
 	}
-	if commandOf(s.line) == "pulumi up" {
-		allowed = append(allowed, d.withoutAbandoned(after))
-	}
+	allowed = append(allowed, after.without(possible))
 	problems := d.settle(func(ctx context.Context, c client) (_ []string, err error) {
 		if d.observed, err = c.observe(ctx); err != nil {
 			return nil, err
@@ -205,7 +208,7 @@ func (d *day) checkAnnouncements(s step, r result, before facts) {
 	for _, name := range topicNames {
 		announcement, raised := "", 0
 		if _, exists := d.facts.topic(name); !exists {
-			announcement, raised = `(?i)delet.*\b`+name+`\b|topic `+name+` \(including all its records`, d.records.expose(name, expirable+1)
+			announcement, raised = `(?i)delet.*\b`+name+`\b|topic `+name+` (deletes|\(including all its records)`, d.records.expose(name, expirable+1)
 			maps.DeleteFunc(d.records, func(p partition, _ []record) bool { return p.topic == name })
 		} else if e := d.facts.exposure(name); e > before.exposure(name) {
 			announcement, raised = `(expire|compact|shortens).*\btopic `+name+`\b`, d.records.expose(name, e)
@@ -214,6 +217,7 @@ func (d *day) checkAnnouncements(s step, r result, before facts) {
 		}
 		switch {
 		case raised == 0 || s.request != nil:
+		case s.ofApplication() && strings.Contains(r.output, "Topic "+name+" deleted"): // weir has warned when deleteData was set
 		case commandOf(s.line) == "ops repair":
 			d.fault(r, "the repair lets Kafka delete %d records of topic %s, although it promises to delete no data", raised, name)
 		case !regexp.MustCompile(announcement).MatchString(r.output):
@@ -227,7 +231,7 @@ func (d *day) checkPlacement(s step, r result, before map[partition][]int32) {
 	for id, drained := range d.maintenance {
 		for p, replicas := range d.observed.replicas {
 			added := slices.Contains(replicas, int32(id)) && !slices.Contains(before[p], int32(id))
-			if added && drained && s.request == nil && !strings.Contains(s.line, "--to ") && d.moving == "" {
+			if added && drained && s.request == nil && !s.ofApplication() && !strings.Contains(s.line, "--to ") && d.moving == "" {
 				d.fault(r, "%s-%d got a replica on broker %d, which is drained and in maintenance", p.topic, p.id, id)
 			}
 			if added {

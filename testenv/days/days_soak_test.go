@@ -37,6 +37,9 @@ func TestDays_Pulumi_Soak(t *testing.T)    { runDay(t, declaration{resource: "ev
 func runDay(t *testing.T, first declaration) {
 	d := beginDay(t, first)
 	defer d.summarize()
+	if d.usesPulumi() {
+		d.shareTopics()
+	}
 	for n := 1; d.steps < *steps && d.faults < maxFaults; n++ {
 		checks := "--skip console" // that check starts two JVMs
 		if d.usesPulumi() && n%fullCheckInterval != 0 {
@@ -70,11 +73,14 @@ func beginDay(t *testing.T, first declaration) *day {
 	sweep()
 	t.Cleanup(sweep)
 	d := &day{
-		t: t, random: rand.New(rand.NewPCG(*seed, 0)), project: p, deletable: map[string]bool{},
-		facts: facts{}, records: records{}, maintenance: map[int]bool{}, accepted: map[string]int{}, refused: map[string]int{},
+		t: t, random: rand.New(rand.NewPCG(*seed, 0)), project: p, owned: newOwnership(first.resource),
+		application: application{declaration{topics: map[string]topic{}}, newOwnership("")},
+		facts:       facts{}, records: records{}, maintenance: map[int]bool{}, accepted: map[string]int{}, refused: map[string]int{},
 	}
 	first.strict, first.fileValue, first.topics = *seed%2 == 0, "1000", map[string]topic{}
 	if d.declare(first); d.usesPulumi() {
+		d.must("pulumi stack init" + inApplication)
+		d.must("pulumi config set weir:bootstrapServers " + strings.Join(bootstrap(1, 2, 3, 4), ",") + inApplication)
 		d.must("pulumi stack init " + stack)
 		d.must(pulumiUp + " --skip-preview")
 	} else {
@@ -82,6 +88,28 @@ func beginDay(t *testing.T, first declaration) *day {
 	}
 	d.declared.applyTo(d.facts)
 	return d
+}
+
+// shareTopics lets each stack adopt and remove a topic of the other, so that every seed covers that.
+func (d *day) shareTopics() {
+	t := topic{partitions: 1, replicas: 3, config: map[string]string{}, deleteData: true}
+	update := func(topics map[string]topic) {
+		next := d.declared
+		next.topics = topics
+		d.declare(next.clone())
+		d.perform(step{line: pulumiUp + " --skip-preview", effect: next.applyTo, routine: true})
+	}
+	update(map[string]topic{"orders": t})
+	d.application.declared.topics = map[string]topic{"orders": t, "clicks": t}
+	d.updateApplication("up")
+	update(map[string]topic{"orders": t, "clicks": t})
+	update(map[string]topic{"orders": t})
+	clear(d.application.declared.topics)
+	d.deleteKept(d.updateApplication("destroy"), "orders")
+	update(d.declared.topics)
+	d.importTopic("orders")
+	d.application.declared.topics["orders"] = t
+	d.updateApplication("up")
 }
 
 // summarize logs the number of steps by command and, after a failure, the day as a script.

@@ -65,6 +65,14 @@ func (f facts) deleteTopic(name string) {
 	}
 }
 
+func (f facts) without(topics []string) facts {
+	f = maps.Clone(f)
+	for _, name := range topics {
+		f.deleteTopic(name)
+	}
+	return f
+}
+
 func (f facts) remove(parents ...any) {
 	maps.DeleteFunc(f, func(k, _ string) bool { return strings.HasPrefix(k, key(parents...)+"/") })
 }

@@ -96,6 +96,9 @@ func commandIn(text string) string {
 		if line = strings.Replace(line, "pulumi preview", "pulumi up", 1); commandOf(line) == "pulumi up" {
 			return line + " --yes"
 		}
+		if commandOf(line) == "ops topic delete" && slices.ContainsFunc(topicNames, func(name string) bool { return strings.Contains(line, " "+name) }) {
+			continue // the warning about a kept topic is no advice for a failure
+		}
 		if line == "ops preview" { // its plan is then applied
 			line = "ops up"
 		}
@@ -146,22 +149,16 @@ func (d *day) up(consent bool) string {
 // update edits the stack file and applies it. If that fails, the operator reverts the edit.
 func (d *day) update(next declaration, consent, routine bool) result {
 	previous := d.declared
-	s := step{line: d.up(consent), routine: routine, effect: func(f facts) {
-		next.applyTo(f)
-		for name, t := range previous.topics {
-			if _, remains := next.topics[name]; !remains && t.deleteData {
-				f.deleteTopic(name)
-			}
-		}
-	}}
+	s := step{line: d.up(consent), routine: routine, effect: next.applyTo}
 	if d.usesPulumi() {
 		d.vary(&next, &s)
 	}
 	d.declare(next)
 	r := d.perform(s)
 	if r.code == 0 {
-		clear(d.deletable)
-	} else if d.declare(previous); d.usesPulumi() { // without a preview, a part of the edit was applied
+		return r
+	}
+	if d.declare(previous); d.usesPulumi() { // without a preview, a part of the edit was applied
 		d.perform(d.advised(d.up(false)))
 	}
 	return r
@@ -172,11 +169,6 @@ func (d *day) declare(next declaration) {
 	if err != nil {
 		d.t.Fatal(err)
 	}
-	for name, t := range d.declared.topics {
-		if t.deleteData {
-			d.deletable[name] = true
-		}
-	}
 	d.declared, d.script = next, append(d.script, line)
 }
 
@@ -186,6 +178,7 @@ func TestCommandIn_FindsTheFirstChange(t *testing.T) {
 		"check `bin/ops status`, then run `bin/ops topic reassign --stack STACK a --to 1,2`": "ops topic reassign a --to 1,2 --yes",
 		"bin/ops topic elect --stack STACK a, which moves the leaders":                       "ops topic elect a --yes",
 		"run WEIR_EXPIRE_RECORDS=a pulumi up --stack STACK --refresh\nerror: update failed":  "WEIR_EXPIRE_RECORDS=a pulumi up --refresh --yes",
+		"`bin/ops topic delete orders` then deletes it":                                      "",
 		"bin/ops logs --stack STACK k-1":                                                     "",
 	} {
 		if got := commandIn(strings.ReplaceAll(text, "STACK", stack)); got != want {

@@ -139,14 +139,3 @@ func (d *day) someResources() string {
 	names := append(slices.Sorted(maps.Keys(d.declared.topics)), "kafka", "*")
 	return "'**::" + d.declared.resource + "/" + pick(d, names) + "'"
 }
-
-// withoutAbandoned returns the facts without the topics that an unfinished update may have left for the next one to delete.
-func (d *day) withoutAbandoned(f facts) facts {
-	f = maps.Clone(f)
-	for name := range d.deletable {
-		if _, declared := d.declared.topics[name]; !declared {
-			f.deleteTopic(name)
-		}
-	}
-	return f
-}
