@@ -48,15 +48,15 @@ resources:` + perMachine(`
     properties: {stack: "${pulumi.stack}", machine: k-#, subnet: NET.0/24, address: NET.1#, keysDir: "${pulumi.cwd}/keys"}
   host#:
     type: weir:Host
-    properties: {cluster: lab, machine: k-#, connection: "${login#}"}`) + `
+    properties: {cluster: "${pulumi.stack}", machine: k-#, connection: "${login#}"}`) + `
   zookeeper:
     type: weir:ZooKeeper
-    properties: {cluster: lab, heap: 256m, jvmOptions: "JVM", members: [` + servers + `]}
+    properties: {cluster: "${pulumi.stack}", heap: 256m, jvmOptions: "JVM", members: [` + servers + `]}
     options: {dependsOn: [` + perMachine(`"${host#}",`) + `]}
   kafka:
     type: weir:Kafka
     properties:
-      cluster: lab
+      cluster: "${pulumi.stack}"
       heap: 320m
       jvmOptions: "JVM"
       config: {offsets.topic.num.partitions: 3}
@@ -69,7 +69,7 @@ resources:` + perMachine(`
     options: {dependsOn: ["${kafka}"]}
 outputs:
   cluster:
-    name: lab
+    name: ${pulumi.stack}
     machines: [` + perMachine(`{name: k-#, address: NET.1#, host: "${login#}"},`) + `]
     zookeeper: {clientPort: 2181, members: {k-1: 1, k-2: 2, k-3: 3}}
     kafka: {version: 3.9.2, port: 9092, brokers: {k-1: 1, k-2: 2, k-3: 3}}
@@ -83,7 +83,7 @@ func TestProgram_LowLevelRepair_Soak(t *testing.T) {
 	wantRepairable(t, s)
 }
 
-var advisedRepair = regexp.MustCompile("next +`?((?:bin/ops repair|pulumi up)[^`\n]*)")
+var advisedRepair = regexp.MustCompile("(?:next +|is not running\nhint: .* run )`?((?:bin/ops repair|pulumi up)[^`\n]*)")
 
 // wantRepairable damages the cluster of a custom program, and runs the advice of ops as printed.
 func wantRepairable(t *testing.T, s shell) {

@@ -4,12 +4,15 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"strings"
 	"time"
 
 	"weir/ops/internal/app"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/inspect"
+	"weir/ops/internal/inspect/status"
+	"weir/ops/internal/ui/table"
 	"weir/provision/kafka/procedure"
 	"weir/provision/message/hint"
 )
@@ -32,7 +35,7 @@ func (r *repairRun) repairDirectly(ctx context.Context, s *drive.Stack) (err err
 		return runSteps(ctx, r.resyncBefore, r.cleanUpMoves, r.rebuildReplicas)
 	}
 	return r.LogEngineRun(ctx, s, func(*drive.Stack) error {
-		return runSteps(ctx, r.refuseConflicts, r.resyncAfter, r.cleanUpMoves, r.clearLeftovers, r.rebuildReplicas, r.reportUnchanged, r.verifyDirectRepair)
+		return runSteps(ctx, r.refuseConflicts, r.resyncAfter, r.cleanUpMoves, r.clearLeftovers, r.rebuildReplicas, r.reportUnchanged, r.checkRunning, r.verifyDirectRepair)
 	})
 }
 
@@ -63,6 +66,28 @@ func (r *repairRun) cleanUpMoves(ctx context.Context) error {
 		r.repairedDirectly, err = true, r.CleanUpReassignment(ctx, s)
 	}
 	return r.warnIfFailed(ctx, err, "remove leftover throttles with `ops topic reassign --remove-throttles`")
+}
+
+// checkRunning fails if a service is stopped, because the verification would wait for it in vain.
+func (r *repairRun) checkRunning(ctx context.Context) error {
+	s, err := r.UnverifiedSession(ctx)
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	var stopped []string
+	for _, m := range status.Machines(ctx, s) {
+		for _, v := range m.Services {
+			if v.Known && v.Down() && !v.Skipped() {
+				stopped = append(stopped, table.Clean(v.Unit+" on "+m.Name+" is not running"))
+			}
+		}
+	}
+	if len(stopped) == 0 {
+		return nil
+	}
+	r.Console.Warn(strings.Join(stopped, "\n") + "\n" + hint.Line(updateInstead))
+	return app.CheckError{Code: exit.Unhealthy, Found: stopped}
 }
 
 // verifyDirectRepair keeps the advice to run an update.
