@@ -58,7 +58,11 @@ func (e *engine) boot(ctx context.Context, s Spec, netCfg netConfig, c container
 	if c.State.Running && tryLogin(ctx, netCfg, k) == nil {
 		return nil
 	}
-	ok, err := e.hasKeys(ctx, c.ID, k)
+	var ok bool
+	var err error
+	if c.State.Status != container.StateCreated { // the check takes as long as the installation
+		ok, err = e.hasKeys(ctx, c.ID, k)
+	}
 	if err == nil && !ok {
 		err = e.installKeys(ctx, c.ID, k)
 	}

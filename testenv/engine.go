@@ -1,10 +1,12 @@
 package testenv
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
+	"strings"
 	"sync"
 	"time"
 
@@ -19,7 +21,7 @@ import (
 // ErrNoEngine is returned if the Docker engine is unreachable.
 var ErrNoEngine = errors.New("cannot connect to the Docker daemon (start or install Docker, and check that `docker info` works for this user; in a source checkout, `make setup` installs it)")
 
-// engineTimeout bounds a request to the engine. The engine is local and normally responds in milliseconds; the
+// engineTimeout bounds a request to the engine. The engine normally responds in milliseconds; the
 // rest is headroom for a loaded host.
 const engineTimeout = 10 * time.Second
 
@@ -39,17 +41,27 @@ const socketVariable = "TESTCONTAINERS_DOCKER_SOCKET_OVERRIDE"
 //
 // Only the reaper needs the path of the engine's socket, but the library always determines it, with two
 // `docker info` requests. Setting a default avoids that delay in every ops command for a container stack.
-var configureTestcontainers = sync.OnceFunc(func() {
+var configureTestcontainers = sync.OnceValue(func() error {
 	_ = os.Setenv("TESTCONTAINERS_RYUK_DISABLED", "true")
 	if _, set := os.LookupEnv(socketVariable); !set {
 		_ = os.Setenv(socketVariable, "/var/run/docker.sock")
 	}
 	tclog.SetDefault(tclog.NewNoopLogger())
+	variables, err := contextVariables(os.Getenv)
+	for name, value := range variables {
+		_ = os.Setenv(name, value)
+	}
+	if host := os.Getenv(client.EnvOverrideHost); strings.HasPrefix(host, "ssh:") {
+		return fmt.Errorf("unsupported engine address %s: expected unix:// or tcp://", host)
+	}
+	return err
 })
 
 // open connects to the Docker engine. It returns ErrNoEngine if the engine is unreachable.
 func open(ctx context.Context) (*engine, error) {
-	configureTestcontainers()
+	if err := configureTestcontainers(); err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrNoEngine, err)
+	}
 	tc, err := testcontainers.NewDockerProvider(
 		testcontainers.WithLogger(tclog.NewNoopLogger()), testcontainers.WithDefaultBridgeNetwork(testcontainers.Bridge))
 	if err != nil {
@@ -58,11 +70,20 @@ func open(ctx context.Context) (*engine, error) {
 	ctx, cancel := timeout.Limit(ctx, engineTimeout)
 	defer cancel()
 	info, err := tc.Client().Info(ctx, client.InfoOptions{})
-	if err != nil {
+	if err = cmp.Or(err, checkSelected(tc.Client().DaemonHost())); err != nil {
 		_ = tc.Close()
 		return nil, fmt.Errorf("%w: %w", ErrNoEngine, err)
 	}
 	return &engine{tc: tc, api: tc.Client(), info: info.Info}, nil
+}
+
+// checkSelected returns an error if testcontainers has fallen back to another engine than the selected one.
+func checkSelected(daemon string) error {
+	selected := os.Getenv(client.EnvOverrideHost)
+	if selected == "" || daemon == selected || daemon == testcontainers.ReadConfig().Config.TestcontainersHost {
+		return nil
+	}
+	return fmt.Errorf("the engine at %s does not respond", selected)
 }
 
 func (e *engine) close() { _ = e.tc.Close() }

@@ -14,6 +14,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path"
 	"strings"
 	"syscall"
 	"time"
@@ -35,9 +36,6 @@ var recipeFiles = [...]string{"Dockerfile", "configure.sh", "packages"}
 const (
 	imageRepository = "weir-machine"
 
-	// registryTimeout bounds the check that a registry has the base image. With a registry any slower than
-	// this, building from Debian packages is faster.
-	registryTimeout = 10 * time.Second
 	// imageTimeout bounds an image build. A build was measured at 40s, mostly spent downloading and unpacking
 	// 150 MB; 15 minutes allows for a slow network and disk.
 	imageTimeout = 15 * time.Minute
@@ -71,9 +69,14 @@ func (e *engine) ensureImage(ctx context.Context, d distribution, progress func(
 	}
 	ctx, cancel := timeout.LimitTo(ctx, imageTimeout, "the image build did not finish within")
 	defer cancel()
-	build, how := e.imageFromPackages, d.name+" packages (no container registry is reachable)"
-	if e.registryReachable(ctx, d.base) {
-		build, how = e.imageFromRegistry, d.base
+	d.base = path.Join(hubPrefix(), d.base)
+	build, how := e.imageFromRegistry, d.base
+	if err := e.ensureBase(ctx, d.base, progress); err != nil {
+		if _, missing := exec.LookPath("mmdebstrap"); missing != nil {
+			return "", hint.Wrap(err, "run docker login, name a mirror in TESTCONTAINERS_HUB_IMAGE_NAME_PREFIX, or install the Debian package mmdebstrap, which needs no registry")
+		}
+		report(progress, "%v", err)
+		build, how = e.imageFromPackages, d.name+" packages"
 	}
 	report(progress, "building machine image %s from %s; this takes a minute or two and is only done once", ref, how)
 	start := time.Now()
@@ -114,16 +117,6 @@ func (e *engine) hasImage(ctx context.Context, ref string) (bool, error) {
 	return err == nil, err
 }
 
-func (e *engine) registryReachable(ctx context.Context, baseImage string) bool {
-	if ok, err := e.hasImage(ctx, baseImage); ok && err == nil {
-		return true // the base image is cached locally
-	}
-	ctx, cancel := timeout.Limit(ctx, registryTimeout)
-	defer cancel()
-	_, err := e.api.DistributionInspect(ctx, baseImage, client.DistributionInspectOptions{})
-	return err == nil
-}
-
 // imageFromRegistry builds the image from the embedded Dockerfile.
 func (e *engine) imageFromRegistry(ctx context.Context, d distribution, ref string) error {
 	var files bytes.Buffer
@@ -156,10 +149,7 @@ func (e *engine) imageFromRegistry(ctx context.Context, d distribution, ref stri
 
 // imageFromPackages builds the image by piping mmdebstrap's output directly into the engine.
 func (e *engine) imageFromPackages(ctx context.Context, d distribution, ref string) error {
-	cmd, err := mmdebstrap(ctx, d)
-	if err != nil {
-		return err
-	}
+	cmd := mmdebstrap(ctx, d)
 	var stderr tail
 	cmd.Stderr = &stderr
 	tree, err := cmd.StdoutPipe()
@@ -192,20 +182,15 @@ func (e *engine) importImage(ctx context.Context, tree io.Reader, ref string) er
 }
 
 // mmdebstrap returns a command that writes the image's root filesystem to stdout.
-func mmdebstrap(ctx context.Context, d distribution) (*exec.Cmd, error) {
-	program, err := exec.LookPath("mmdebstrap")
-	if err != nil {
-		return nil, hint.Wrap(fmt.Errorf("no container registry is reachable and mmdebstrap is not installed: %w", err),
-			"install the Debian package mmdebstrap")
-	}
-	cmd := exec.CommandContext(ctx, program, d.arguments()...)
+func mmdebstrap(ctx context.Context, d distribution) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, "mmdebstrap", d.arguments()...)
 	cmd.Env = append(os.Environ(), "WEIR_CONFIGURE="+string(recipeFile("configure.sh")), "LC_ALL=C.UTF-8")
 	// On error, mmdebstrap sends SIGHUP to its process group. Run it in a separate group so that it does not
 	// kill this process.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	cmd.WaitDelay = 10 * time.Second // time to clean up its temporary directory
-	return cmd, nil
+	return cmd
 }
 
 // imageSettings returns the Dockerfile's ENV and CMD instructions in the form that `docker import` accepts.

@@ -1,7 +1,6 @@
 package testenv
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net/netip"
@@ -52,8 +51,8 @@ func Ensure(ctx context.Context, s Spec, progress func(string)) (Machine, error)
 		return Machine{}, fmt.Errorf("machine %s: %w", s.Name, err)
 	}
 	defer e.close()
-	if networks, err := e.describe(ctx); err != nil || !networks.Routable && s.PublishedPort == 0 {
-		return Machine{}, fmt.Errorf("machine %s: %w", s.Name, cmp.Or(err, errNoRoute))
+	if err := e.checkReachable(ctx, s); err != nil {
+		return Machine{}, fmt.Errorf("machine %s: %w", s.Name, err)
 	}
 	image, err := e.ensureImage(ctx, d, progress)
 	if err != nil {
@@ -181,8 +180,15 @@ func (e *engine) find(ctx context.Context, stack, name string) (*container.Inspe
 }
 
 func (e *engine) create(ctx context.Context, s Spec, netCfg netConfig, image string) (*container.InspectResponse, error) {
-	_, err := e.tc.CreateContainer(ctx, testcontainers.ContainerRequest{
-		Image:              image,
+	lease, err := e.leaseOf(ctx, s.Stack)
+	if err != nil {
+		return nil, err
+	}
+	if lease.id != "" {
+		s.PublishedPort, s.Shared = 0, "" // the lease provides both
+	}
+	request := testcontainers.ContainerRequest{
+		Image:              localImage(image),
 		Name:               containerName(s.Stack, s.Name),
 		Labels:             withLabel(s.labels(), labelMachine, s.Name),
 		Networks:           []string{networkName(s.Stack)},
@@ -192,7 +198,11 @@ func (e *engine) create(ctx context.Context, s Spec, netCfg netConfig, image str
 		EndpointSettingsModifier: func(endpoints map[string]*network.EndpointSettings) {
 			endpoints[networkName(s.Stack)] = netCfg.endpoint()
 		},
-	})
+	}
+	if lease.id != "" {
+		lease.bind(&request)
+	}
+	_, err = e.tc.CreateContainer(ctx, request)
 	if errdefs.IsConflict(err) { // lost a race with another user's run
 		err = e.checkOwner(ctx, s)
 	}

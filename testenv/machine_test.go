@@ -44,6 +44,10 @@ func TestMain(m *testing.M) {
 		fmt.Println(err)
 		os.Exit(0)
 	}
+	if suffix := os.Getenv(buildOnly); suffix != "" {
+		fmt.Println(buildWithSuffix(context.Background(), suffix))
+		os.Exit(0)
+	}
 	os.Exit(func() int {
 		ctx, cancel := context.WithTimeout(context.Background(), imageTimeout)
 		defer cancel()

@@ -108,7 +108,7 @@ func (e *engine) removeNetwork(ctx context.Context, stack string) (removed bool,
 		if err != nil {
 			return removed, err
 		}
-		if found == nil || found.Labels[labelStack] != stack {
+		if found == nil || found.Labels[labelStack] != stack || found.Labels[labelLease] != "" { // a lease removes its own network
 			continue
 		}
 		left, err := e.containers(ctx, labelStack+"="+stack)

@@ -26,6 +26,9 @@ const (
 	ClientPort = 9192
 )
 
+// publishedPorts lists the ports to which Spec.PublishedPort and the next port lead.
+var publishedPorts = [...]int{sshPort, ClientPort}
+
 var loopback = netip.AddrFrom4([4]byte{127, 0, 0, 1})
 
 // ErrRootless is returned if the Docker engine runs in rootless mode without cgroup delegation.
@@ -61,7 +64,7 @@ func DescribeEngine(ctx context.Context) (Engine, error) {
 }
 
 func (e *engine) describe(ctx context.Context) (Engine, error) {
-	if err := checkUsable(e.info, e.api.DaemonHost()); err != nil {
+	if err := checkUsable(e.info); err != nil {
 		return Engine{}, err
 	}
 	ctx, cancel := timeout.Limit(ctx, engineTimeout)
@@ -82,22 +85,45 @@ func (e *engine) describe(ctx context.Context) (Engine, error) {
 	}
 	exists := func(name string) bool { _, err := net.InterfaceByName(name); return err == nil }
 	// With a rootless engine or Docker Desktop, the interface docker0 can belong to a separate system daemon.
-	found.Routable = !isRootless(e.info) && e.info.OperatingSystem != "Docker Desktop" && (bridges == nil || slices.ContainsFunc(bridges, exists))
+	found.Routable = checkLocal(e.api.DaemonHost()) == nil && !isRootless(e.info) && e.info.OperatingSystem != "Docker Desktop" &&
+		(bridges == nil || slices.ContainsFunc(bridges, exists))
 	return found, nil
 }
 
 func isRootless(info system.Info) bool { return slices.Contains(info.SecurityOptions, "name=rootless") }
 
-// checkUsable returns the reason why the engine at a URL cannot run machines for this process.
-func checkUsable(info system.Info, daemon string) error {
-	switch at, err := url.Parse(daemon); {
+// checkUsable returns the reason why the engine cannot run machines.
+func checkUsable(info system.Info) error {
+	switch {
 	case info.OSType == "windows":
 		return hint.Wrap(errors.New("the Docker engine runs Windows containers"), "switch it to Linux containers")
 	case isRootless(info) && (info.CgroupVersion != "2" || info.CgroupDriver == "none"):
 		return ErrRootless
-	case err == nil && at.Scheme != "unix" && !isLocal(at.Hostname()):
+	}
+	return nil
+}
+
+// checkReachable returns the reason why this process could not log in to a machine.
+func (e *engine) checkReachable(ctx context.Context, s Spec) error {
+	networks, err := e.describe(ctx)
+	if err != nil || networks.Routable {
+		return err
+	}
+	lease, err := e.leaseOf(ctx, s.Stack)
+	if err == nil && lease.id == "" {
+		err = checkLocal(e.api.DaemonHost())
+	}
+	if err == nil && s.PublishedPort == 0 {
+		return errNoRoute
+	}
+	return err
+}
+
+// checkLocal returns an error if the engine at a URL is on another host.
+func checkLocal(daemon string) error {
+	if at, err := url.Parse(daemon); err == nil && at.Scheme != "unix" && !isLocal(at.Hostname()) {
 		return hint.Wrap(fmt.Errorf("the Docker engine is on another host, %s, whose containers and loopback ports are unreachable", at.Hostname()),
-			"run this command on that host, or unset DOCKER_HOST")
+			"run this command on that host, or select this host's engine: unset DOCKER_HOST; docker context use default")
 	}
 	return nil
 }
@@ -114,7 +140,7 @@ func (s Spec) portBindings() network.PortMap {
 		return nil
 	}
 	all := network.PortMap{}
-	for i, port := range []int{sshPort, ClientPort} {
+	for i, port := range publishedPorts {
 		all[network.MustParsePort(strconv.Itoa(port)+"/tcp")] = []network.PortBinding{{HostIP: loopback, HostPort: strconv.Itoa(s.PublishedPort + i)}}
 	}
 	return all

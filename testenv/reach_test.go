@@ -1,6 +1,7 @@
 package testenv
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"testing"
@@ -22,7 +23,7 @@ func TestCheckUsable(t *testing.T) {
 		{system.Info{SecurityOptions: rootless, CgroupVersion: "1", CgroupDriver: "none"}, socket, "no cgroups"},
 		{system.Info{SecurityOptions: rootless, CgroupVersion: "2", CgroupDriver: "systemd"}, socket, "<nil>"},
 	} {
-		if got := fmt.Sprint(checkUsable(c.info, c.daemon)); !strings.Contains(got, c.want) {
+		if got := fmt.Sprint(cmp.Or(checkUsable(c.info), checkLocal(c.daemon))); !strings.Contains(got, c.want) {
 			t.Errorf("%s with %v: got %s, want %s", c.daemon, c.info.SecurityOptions, got, c.want)
 		}
 	}

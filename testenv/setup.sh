@@ -7,10 +7,11 @@
 #   setup.sh --pulumi   also installs the Pulumi CLI
 #   setup.sh --browser  also installs Chromium and axe-core, for the tests of web pages
 #   setup.sh --clients  also installs confluent-kafka and kcat, for the soak tests with librdkafka clients
+#   setup.sh --compose  also installs Docker Compose, for the example of an application in a container
 #   setup.sh --s3       also installs Python's venv module, for the soak test with an S3 mock server
 #   setup.sh --vm       also installs QEMU and the tools that build its disks, for the soak test with a virtual machine
 #   setup.sh --all      combines --tests, --pulumi, --browser, --clients, --s3 and --vm
-#   setup.sh --debian   also installs mmdebstrap, for the soak test in a new Debian container
+#   setup.sh --debian   also installs mmdebstrap, for the tests that start from a minimal Debian
 #   setup.sh --unit     installs only the tools of the unit tests, such as PostgreSQL, promtool, age and ssh
 #   setup.sh --spark    installs only a JDK, to build the Spark job
 #   setup.sh --sdks     installs only npm and pip, to build and test the TypeScript and Python SDKs
@@ -59,14 +60,14 @@ check_computer() {
     esac
     case $own$(uname -s) in
     yes* | Linux) ;;
-    Darwin) fail "the local stack and the tests require Linux, because macOS cannot reach the containers' IP addresses" \
+    Darwin) fail "the local stack and the tests require Linux, because weir's containers are untested on macOS" \
         "use a Debian or Ubuntu virtual machine; to manage only your own machines, run \`make install\`" ;;
     *) fail "the local stack and the tests require Linux (Debian or Ubuntu), but this host runs $(uname -s)" ;;
     esac
     has git || fail "Git is not installed" "on Debian or Ubuntu, run \`apt-get install git\`"
     [ -z "$own" ] || return 0
     case $(docker --version 2>/dev/null) in
-    *odman*) fail "the docker command on this host is Podman, which cannot boot weir's containers" \
+    *odman*) fail "the docker command on this host is Podman, with which weir's containers are untested" \
         "replace the package podman-docker with docker.io; Podman itself can stay installed" ;;
     esac
 }
@@ -97,8 +98,9 @@ image() {
 # The Docker CLI may use a proxy that the engine does not. If a proxy is set, treat the registry as
 # unreachable, so that mmdebstrap is installed as a fallback.
 registry_answers() {
-    docker image inspect debian:bookworm-slim >/dev/null 2>&1 ||
-        { [ -z "${HTTPS_PROXY-}${https_proxy-}" ] && timeout 10 docker manifest inspect debian:bookworm-slim >/dev/null 2>&1; }
+    base=${TESTCONTAINERS_HUB_IMAGE_NAME_PREFIX:+${TESTCONTAINERS_HUB_IMAGE_NAME_PREFIX%/}/}debian:bookworm-slim
+    docker image inspect "$base" >/dev/null 2>&1 ||
+        { [ -z "${HTTPS_PROXY-}${https_proxy-}" ] && timeout 10 docker manifest inspect "$base" >/dev/null 2>&1; }
 }
 
 pulumi_version() { sed -n 's|^.*github.com/pulumi/pulumi/pkg/v3 \(v[0-9.]*\).*$|\1|p' "$root/$pulumi_installer/pulumi.mod"; }
@@ -146,6 +148,7 @@ survey() {
         librdkafka_missing=yes
         add "bin/python: confluent-kafka $confluent_kafka, to test a librdkafka client"
     fi
+    if [ -n "$compose" ] && ! has docker-compose && ! docker compose version >/dev/null 2>&1; then need docker-compose "to test the Compose example"; fi
     if [ -n "$s3" ] && ! python3 -c 'import ensurepip' 2>/dev/null; then need python3-venv "to install an S3 mock server"; fi
     if [ -n "$sdks" ]; then
         has npm || need npm "to compile the TypeScript SDK"
@@ -402,7 +405,7 @@ install_all() {
     if [ -n "${compiling-}" ]; then end_compiling; fi
 }
 
-check= tests= pulumi= browser= clients= s3= vm= own= spark= sdks= race= lint= unit= maven= debian= arguments=$*
+check= tests= pulumi= browser= clients= compose= s3= vm= own= spark= sdks= race= lint= unit= maven= debian= arguments=$*
 for flag; do
     case $flag in
     --check) check=yes ;;
@@ -410,6 +413,7 @@ for flag; do
     --pulumi) pulumi=yes ;;
     --browser) browser=yes ;;
     --clients) clients=yes ;;
+    --compose) compose=yes ;;
     --s3) s3=yes ;;
     --vm) vm=yes ;;
     --all) tests=yes pulumi=yes browser=yes clients=yes s3=yes vm=yes ;;
@@ -420,7 +424,7 @@ for flag; do
     --sdks) own=yes sdks=yes ;;
     --race) own=yes race=yes ;;
     --lint) own=yes lint=yes ;;
-    *) fail "usage: setup.sh [--check] [--tests] [--pulumi] [--browser] [--clients] [--s3] [--vm] [--debian] [--all|--own|--unit|--spark|--sdks|--race|--lint]" ;;
+    *) fail "usage: setup.sh [--check] [--tests] [--pulumi] [--browser] [--clients] [--compose] [--s3] [--vm] [--debian] [--all|--own|--unit|--spark|--sdks|--race|--lint]" ;;
     esac
 done
 check_computer

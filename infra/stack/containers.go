@@ -70,3 +70,17 @@ func DescribeEngine(ctx context.Context) (containers.Engine, error) {
 
 // PublishedListener is the port of the external listener that containers publish; see Containers.BasePort.
 const PublishedListener = config.PublishedListener
+
+// Lease reserves the name and the network of a temporary cluster for this process, among all users of the engine.
+type Lease = containers.Lease
+
+// LeaseSpec describes the cluster that a [Lease] reserves.
+type LeaseSpec = containers.LeaseSpec
+
+// AcquireLease returns a [ForeignError] if the name or the subnet is in use. It builds the image like [PrepareImage].
+func AcquireLease(ctx context.Context, s LeaseSpec, report func(string)) (*Lease, error) {
+	return containers.AcquireLease(ctx, s, report)
+}
+
+// SweepLeases removes the clusters whose lease has ended, and returns their names.
+func SweepLeases(ctx context.Context) ([]string, error) { return containers.SweepLeases(ctx) }

@@ -130,3 +130,17 @@ type Engine = testenv.Engine
 
 // DescribeEngine returns an error if the engine is unreachable or cannot run machines.
 func DescribeEngine(ctx context.Context) (Engine, error) { return testenv.DescribeEngine(ctx) }
+
+// Lease reserves the name and the network of a temporary cluster for this process, among all users of the engine.
+type Lease = testenv.Lease
+
+// LeaseSpec describes the cluster that a [Lease] reserves.
+type LeaseSpec = testenv.LeaseSpec
+
+// AcquireLease returns a [ForeignError] if the name or the subnet is in use. It builds the image like [PrepareImage].
+func AcquireLease(ctx context.Context, s LeaseSpec, report func(string)) (*Lease, error) {
+	return testenv.AcquireLease(ctx, s, report)
+}
+
+// SweepLeases removes the clusters whose lease has ended, and returns their names.
+func SweepLeases(ctx context.Context) ([]string, error) { return testenv.SweepLeases(ctx) }
