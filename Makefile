@@ -213,6 +213,7 @@ unknown  = $(filter-out article $(SUITES),$(SUITE))
 # for the CPUs. Spark saturates two CPUs, so it runs alone.
 e2e: SETUP = --tests $(if $(call selected,cluster smoke adopt package machines component languages pulumi),--pulumi) \
   $(if $(call selected,cluster monitoring browser),--browser) $(if $(call selected,package testcluster),--clients) \
+  $(if $(call selected,testcluster),--compose) $(if $(call selected,testenv),--debian) \
   $(if $(unknown),$(error unknown suite "$(unknown)"; `make suites` lists the suites))
 e2e: ARCHS = $(if $(call selected,package),$(ALL_ARCHS),$(USED_ARCHS))
 e2e: setup prepare $(if $(call selected,smoke package spark),spark) $(if $(call selected,languages),sdks) ## run the end-to-end suites (SUITE=secured selects suites; SCENARIO=KRaft_Lifecycle selects scenarios)
@@ -270,7 +271,7 @@ install: build ## install ops and its support files, for use in any directory (P
 	@echo "installed $(PREFIX)/bin/ops; the manual is in $(PREFIX)/share/doc/weir"
 	@case "$(DESTDIR):$$PATH:" in /* | *":$(PREFIX)/bin:"*) ;; *) echo 'to add it to your PATH, run: export PATH="$(PREFIX)/bin:$$PATH"' ;; esac
 
-sdks: ## build the provider's TypeScript and Python SDKs in dist/
+sdks: ## build the provider's TypeScript and Python SDKs, and the Go module testcluster, in dist/
 	@testenv/setup.sh --sdks
 	@.ci/tools/package/sdks.sh dist
 

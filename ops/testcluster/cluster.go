@@ -2,7 +2,7 @@
 //
 // It requires a Docker engine, and weir's ops on PATH. That program creates the containers, so this package imports no other
 // module and changes no setting of the process. The first cluster on a host takes several minutes to start, because the
-// machine image has to be built.
+// machine image has to be built. go test does not cache the result of a package that starts a cluster.
 package testcluster
 
 import (
@@ -28,12 +28,13 @@ type Cluster struct {
 	Authority string
 	// User, Password and Mechanism are the SASL credentials, if authentication is enabled.
 	User, Password, Mechanism string
-	// Passwords maps all users to their passwords.
+	// Passwords maps all users to their passwords. With Like or Include, that includes the administrator "fixtures".
 	Passwords map[string]string
 	// Machines lists the machine names, for use with Fault. The index of a machine is the ID of its broker.
 	Machines []string
 
-	keeper *keeper.Process
+	keeper    *keeper.Process
+	variables []string
 }
 
 // New starts a cluster for a test, and returns once it is ready for clients. The cluster is removed when the test ends or its
@@ -41,18 +42,18 @@ type Cluster struct {
 func New(t testing.TB, o Options) *Cluster {
 	t.Helper()
 	if o.Say == nil {
-		o.Say = func(line string) { fmt.Fprintln(t.Output(), line) }
+		o.Say = func(line string) { t.Log(line) }
 	}
-	c, err := start(t.Context(), o, false)
+	c, err := start(context.Background(), o, false)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
 		if t.Failed() {
-			fmt.Fprint(t.Output(), c.keeper.Report(context.Background(), keeper.Logs), c.keeper.Report(context.Background(), keeper.Denials))
+			t.Log("\n" + c.keeper.Report(context.Background(), keeper.Logs) + c.keeper.Report(context.Background(), keeper.Denials))
 		}
 		if err := c.Close(); err != nil {
-			t.Error(err)
+			t.Log("the next run removes the remains of this cluster:", err)
 		}
 	})
 	return c
@@ -73,16 +74,17 @@ func start(ctx context.Context, o Options, outlives bool) (*Cluster, error) {
 	}
 	return &Cluster{
 		Name: c.Name, Dir: c.Dir, Bootstrap: c.Bootstrap, Properties: c.Properties, Authority: c.Authority,
-		User: c.User, Password: c.Password, Mechanism: c.Mechanism, Passwords: c.Passwords, Machines: c.Machines, keeper: process,
+		User: c.User, Password: c.Password, Mechanism: c.Mechanism, Passwords: c.Passwords, Machines: c.Machines, keeper: process, variables: c.Variables,
 	}, nil
 }
 
 // Environment returns the environment variables that point a command at the cluster: KAFKA_BOOTSTRAP_SERVERS,
 // KAFKA_CLIENT_PROPERTIES, any TLS and SASL settings, and the variables that make it the default stack for ops.
+// `ops test --help` describes them all.
 func (c *Cluster) Environment() []string {
 	return keeper.Cluster{
 		Name: c.Name, Dir: c.Dir, Bootstrap: c.Bootstrap, Properties: c.Properties, Authority: c.Authority,
-		User: c.User, Password: c.Password, Mechanism: c.Mechanism,
+		User: c.User, Password: c.Password, Mechanism: c.Mechanism, Variables: c.variables,
 	}.Environment()
 }
 

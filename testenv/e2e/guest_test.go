@@ -82,6 +82,15 @@ func (g guest) edit(t *testing.T, name string, pairs ...string) {
 // reaches only the engine's socket and the ports that weir's containers publish.
 func (g guest) withoutRoute(t *testing.T) guest {
 	t.Helper()
+	return g.withEngine(t).isolated(t, func(ctx context.Context, ready chan<- error) {
+		ready <- nil
+		relayPublishedPorts(ctx)
+	})
+}
+
+// withEngine installs ops and Kafka, and returns the shell of an ordinary user who may use the engine.
+func (g guest) withEngine(t *testing.T) guest {
+	t.Helper()
 	g.in(".", "SHARED="+release.Shared()).must(t, 0, `cp -R "$REPO/bin/ops" "$REPO/bin/pulumi-resource-weir" "$REPO/bin/jobs" bin/
 mkdir fetch && cd fetch && ops init demo --containers 1 --zookeeper=false && ops stack fetch --to ../fetched && cd .. && chmod -R a+rX bin fetched
 mkdir -p "home/cache/${SHARED##*/}" && find "$SHARED" -name 'kafka-4.4.0.jsa' -exec cp {} "home/cache/${SHARED##*/}" ';' && chown -R nobody home`)
@@ -89,13 +98,11 @@ mkdir -p "home/cache/${SHARED##*/}" && find "$SHARED" -name 'kafka-4.4.0.jsa' -e
 	if err := unix.Stat("/var/run/docker.sock", &socket); err != nil {
 		t.Fatal(err)
 	}
-	user := g.asNobody(fmt.Sprint("--groups=", socket.Gid)).in(".", "WEIR_FETCHED="+g.dir+"/fetched", "WEIR_CACHE="+g.dir+"/home/cache")
-	user.prefix = append([]string{"nsenter", "--net=" + isolatedNetwork(t)}, user.prefix...)
-	return user
+	return g.asNobody(fmt.Sprint("--groups=", socket.Gid)).in(".", "WEIR_FETCHED="+g.dir+"/fetched", "WEIR_CACHE="+g.dir+"/home/cache")
 }
 
-// isolatedNetwork returns the path of a network namespace that lasts until the test ends.
-func isolatedNetwork(t *testing.T) string {
+// isolated returns the shell in a network namespace that lasts until serve returns. serve runs in that namespace.
+func (g guest) isolated(t *testing.T, serve func(ctx context.Context, ready chan<- error)) guest {
 	var path string
 	ready := make(chan error)
 	go func() {
@@ -105,14 +112,16 @@ func isolatedNetwork(t *testing.T) string {
 		if err == nil {
 			err = enableLoopback()
 		}
-		if ready <- err; err == nil {
-			relayPublishedPorts(t.Context())
+		if err != nil {
+			ready <- err
+			return
 		}
+		serve(t.Context(), ready)
 	}()
 	if err := <-ready; err != nil {
 		t.Fatal("create a network namespace:", err)
 	}
-	return path
+	return guest{g.dir, append([]string{"nsenter", "--net=" + path}, g.prefix...)}
 }
 
 func enableLoopback() error {
@@ -142,19 +151,19 @@ func relayPublishedPorts(ctx context.Context) {
 		for _, address := range published {
 			if listener, err := net.Listen("tcp", address); err == nil { // it fails if it is already open
 				open[address] = listener
-				go relayToHost(listener)
+				go relayToHost(listener, "tcp", address)
 			}
 		}
 	}
 }
 
-func relayToHost(listener net.Listener) {
+func relayToHost(listener net.Listener, network, address string) {
 	pipe := func(to, from net.Conn) {
 		_, _ = io.Copy(to, from)
 		_ = to.Close()
 	}
 	for inside, err := listener.Accept(); err == nil; inside, err = listener.Accept() {
-		if outside, err := net.DialTimeout("tcp", listener.Addr().String(), commandTimeout); err != nil {
+		if outside, err := net.DialTimeout(network, address, commandTimeout); err != nil {
 			_ = inside.Close()
 		} else {
 			go pipe(inside, outside)

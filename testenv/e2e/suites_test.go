@@ -188,6 +188,11 @@ func TestTestcluster(t *testing.T) {
 	t.Run("Testcluster_KillAndHealBroker", testTestcluster_KillAndHealBroker)
 	t.Run("OpsTest_RemovesClusterAfterKill", testOpsTest_RemovesClusterAfterKill)
 	t.Run("OpsTest_RunsInParallel", testOpsTest_RunsInParallel)
+	t.Run("OpsTest_RunsInCIJobs", testOpsTest_RunsInCIJobs)
+	t.Run("OpsTest_ServesContainers", testOpsTest_ServesContainers)
+	t.Run("OpsTest_FeedsConsumer", testOpsTest_FeedsConsumer)
+	t.Run("OpsTest_FillsCache", testOpsTest_FillsCache)
+	t.Run("OpsTest_SharesEngine", testOpsTest_SharesEngine)
 	t.Run("NoRoute_ExamplesNeedTheirACL", testNoRoute_ExamplesNeedTheirACL)
 	t.Run("NoRoute_StackSurvivesRestarts", testNoRoute_StackSurvivesRestarts)
 }

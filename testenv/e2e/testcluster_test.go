@@ -94,15 +94,24 @@ func wantShareGroupToConsume(t *testing.T, c *testcluster.Cluster) {
 }
 
 func testOpsTest_RemovesClusterAfterKill(t *testing.T) {
-	cmd := newTestProject(t).command(t.Context(), "test", "--", "sh", "-c", `printf %s "$WEIR_ROOT"; kill -KILL 0`)
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // the command kills its whole process group
-	dir, err := cmd.Output()
-	if err == nil || len(dir) == 0 {
-		t.Fatalf("got %q and error %v, want a directory and a kill", dir, err)
+	for name, target := range map[string]string{"process group": "0", "only ops": "$PPID"} {
+		t.Run(name, func(t *testing.T) {
+			cmd := newTestProject(t).command(t.Context(), "test", "--", "sh", "-c",
+				`bin/ops topic list >/dev/null; sleep 600 >/dev/null 2>&1 & printf '%s\n' "$PULUMI_STACK" "$WEIR_ROOT" $!; kill -KILL `+target+"; wait")
+			cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+			out, err := cmd.Output()
+			lines := strings.Split(strings.TrimSpace(string(out)), "\n")
+			if err == nil || len(lines) != 3 {
+				t.Fatalf("got %q and error %v, want three lines and a kill", out, err)
+			}
+			c := &testcluster.Cluster{Name: lines[0], Dir: lines[1], Machines: []string{"kafka-1"}}
+			eventuallyWithin(t, time.Minute, "the cluster is removed", func() bool { _, err := os.Stat(c.Dir); return err != nil })
+			wantGone(t, c)
+			if running, _ := os.ReadFile("/proc/" + lines[2] + "/cmdline"); len(running) > 0 {
+				t.Errorf("got the running process %q, want none", running)
+			}
+		})
 	}
-	c := &testcluster.Cluster{Name: filepath.Base(string(dir)), Dir: string(dir), Machines: []string{"kafka-1"}}
-	eventuallyWithin(t, time.Minute, "the cluster is removed", func() bool { _, err := os.Stat(c.Dir); return err != nil })
-	wantGone(t, c)
 }
 
 // The inner run loses its keeper too, so it leaves a cluster in a later slot than the one that the next run takes.

@@ -2,7 +2,7 @@
 # Usage: sdks.sh DIR
 #
 # Builds the provider's SDKs in DIR: a package for npm, and a source archive for pip. Both have the provider's version, because
-# an SDK requests the plugin with its own version. The same commit gives the same bytes.
+# an SDK requests the plugin with its own version. It also archives the Go module testcluster. The same commit gives the same bytes.
 set -eu
 
 mkdir -p "$1"
@@ -22,6 +22,9 @@ archive() {
         --mtime="@$(git -C "$root" log -1 --format=%ct)" -czf "$out/$2" "$1"
     echo "$out/$2"
 }
+
+"$root/.ci/tools/package/testcluster.sh" weir-testcluster
+archive weir-testcluster "weir-testcluster-$version.tar.gz"
 
 go build -C "$root/.ci/tools/sdkgen" -ldflags '-s -w' -o "$root/bin/sdkgen" .
 "$root/bin/sdkgen" python "pulumi_weir-$version" <"$schema"

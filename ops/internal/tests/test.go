@@ -44,7 +44,14 @@ and KAFKA_SASL_MECHANISM are also set, and KAFKA_CLIENTS_DIR has a directory of 
 user. If the command calls ops, for example ops fault kill kafka-2, that call operates on the
 temporary cluster.
 
+A container joins the network KAFKA_DOCKER_NETWORK, and connects to KAFKA_DOCKER_BOOTSTRAP_SERVERS.
+KAFKA_CA_PEM holds the CA certificate itself. On a local engine, a container can also mount
+KAFKA_CA_FILE, or KAFKA_CLIENTS_DIR at the same path. GOFLAGS gains -count=1, so that go test
+reuses no result.
+
 With --like or --include, the cluster has the declared topics, users and ACLs. Only files are read.
+If users are declared, KAFKA_FIXTURES_USER and KAFKA_FIXTURES_PASSWORD belong to an additional
+administrator, for preparing test data.
 If the command fails, the denied requests are printed with the lines that would allow them.
 
 Ctrl-C interrupts the command. The cluster keeps running until the command has cleaned up.`,
@@ -65,6 +72,9 @@ Ctrl-C interrupts the command. The cluster keeps running until the command has c
 			if c.Flags().Changed("stack") && o.Like != a.Stack {
 				a.Console.Warn("--stack has no effect on a test cluster; to copy that stack's topics, users and ACLs, pass --like " + a.Stack)
 			}
+			if err := temporary.CheckBrokers(o.Brokers); err != nil {
+				return err
+			}
 			o.Say = a.Console.Note
 			return a.test(c.Context(), o, args)
 		},
@@ -83,7 +93,7 @@ Ctrl-C interrupts the command. The cluster keeps running until the command has c
 	return c
 }
 
-func (a commands) test(ctx context.Context, o keeper.Options, command []string) (err error) {
+func (a commands) test(ctx context.Context, o keeper.Options, command []string) error {
 	path, err := exec.LookPath(command[0])
 	if err != nil {
 		return exit.Usage(err)
@@ -98,19 +108,19 @@ func (a commands) test(ctx context.Context, o keeper.Options, command []string) 
 		return err
 	}
 	defer func() {
-		if closeErr := process.Close(); closeErr != nil {
-			err = errors.Join(err, closeErr)
+		if err := process.Close(); err != nil {
+			a.Console.Warn(fmt.Sprintf("the next run removes the remains of cluster %s: %v", cluster.Name, err))
 		}
 	}()
 	a.Console.Note(fmt.Sprintf("Kafka is ready at %s after %.0f s (machines: %s)", cluster.Bootstrap, time.Since(began).Seconds(), strings.Join(cluster.Machines, ", ")))
-	if err = a.run(ctx, path, command, cluster.Environment()); err != nil && ctx.Err() == nil {
+	if err = a.run(ctx, process, path, command, cluster.Environment()); err != nil && ctx.Err() == nil {
 		fmt.Fprint(a.Console.Err, process.Report(ctx, keeper.Denials))
 	}
 	return err
 }
 
 // run runs a command to completion and returns its exit code as an error. Canceling ctx interrupts the command.
-func (a commands) run(ctx context.Context, path string, command, environment []string) error {
+func (a commands) run(ctx context.Context, process *keeper.Process, path string, command, environment []string) error {
 	c := exec.CommandContext(ctx, path, command[1:]...)
 	c.Env = append(os.Environ(), environment...)
 	c.Stdin, c.Stdout, c.Stderr = a.Console.In, a.Console.Out, a.Console.Err
@@ -127,7 +137,12 @@ func (a commands) run(ctx context.Context, path string, command, environment []s
 		}
 		return c.Process.Signal(os.Interrupt)
 	}, cleanupGrace
-	err := c.Run()
+	if err := c.Start(); err != nil {
+		return err
+	}
+	process.Supervise(c.Process.Pid)
+	err := c.Wait()
+	process.Supervise(0)
 	exitErr, ran := errors.AsType[*exec.ExitError](err)
 	if !ran {
 		return err

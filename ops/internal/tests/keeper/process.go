@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"os/exec"
 	"sync"
 	"syscall"
@@ -28,6 +27,9 @@ type Process struct {
 
 // Start runs the program ops as a keeper, and waits for its cluster. Canceling ctx interrupts only the start.
 func Start(ctx context.Context, ops string, o Options, outlives bool, flags ...string) (*Process, Cluster, error) {
+	if err := disableTestCache(); err != nil {
+		return nil, Cluster{}, err
+	}
 	p := &Process{cmd: exec.Command(ops, append([]string{"test", "--" + Flag}, flags...)...), say: o.Say}
 	if err := p.launch(); err != nil {
 		return nil, Cluster{}, err
@@ -41,9 +43,6 @@ func Start(ctx context.Context, ops string, o Options, outlives bool, flags ...s
 	if err != nil {
 		_ = p.wait() // the keeper removes what it has created
 		return nil, Cluster{}, err
-	}
-	for _, file := range started.Cluster.Sources {
-		_, _ = os.Stat(file) // go test then discards a cached result when the file changes
 	}
 	return p, started.Cluster, nil
 }
@@ -119,6 +118,11 @@ func (p *Process) call(ctx context.Context, request Request) (Response, error) {
 func (p *Process) Fault(ctx context.Context, fault, machine string) error {
 	_, err := p.call(ctx, Request{Action: Fault, Fault: fault, Machine: machine})
 	return err
+}
+
+// Supervise names the process to kill if the caller exits without Close, or none if pid is 0.
+func (p *Process) Supervise(pid int) {
+	_, _ = p.call(context.Background(), Request{Action: Supervise, PID: pid}) // Close reports a keeper that has exited
 }
 
 // Report returns the lines for [Logs] or [Denials], or the reason why they are unavailable.

@@ -1,9 +1,9 @@
 // Package keeper controls the process that owns a test cluster, `ops test --keeper`. The two exchange JSON over that process's
 // standard input and output. The keeper has its own session, so it survives a kill of its caller's process group, and then
-// removes the cluster when its input ends. Testcontainers' reaper would need an image from a registry.
+// removes the cluster when its input ends. If the keeper is killed too, the cluster's lease ends, which stops the machines.
 //
 // Package testcluster can come from another release than ops, so fields are only ever added. This package must import only the
-// standard library, because users' tests compile it.
+// standard library of Go 1.21, because users' tests compile it.
 package keeper
 
 import "path/filepath"
@@ -26,9 +26,10 @@ type Options struct {
 
 // The actions that a keeper performs once its cluster has started.
 const (
-	Fault   = "fault"
-	Logs    = "logs"
-	Denials = "denials"
+	Fault     = "fault"
+	Logs      = "logs"
+	Denials   = "denials"
+	Supervise = "supervise"
 	// Close also interrupts the start.
 	Close = "close"
 )
@@ -39,6 +40,7 @@ type Request struct {
 	// Outlives keeps the cluster if the input ends without Close.
 	Outlives               bool   `json:",omitempty"`
 	Action, Fault, Machine string `json:",omitempty"`
+	PID                    int    `json:",omitempty"`
 }
 
 // Response is a keeper's response to a request, or a Note that precedes it.
@@ -53,8 +55,10 @@ type Cluster struct {
 	User, Password, Mechanism                   string
 	Passwords                                   map[string]string
 	Machines                                    []string
-	// Sources lists the files from which the cluster was copied.
+	// Sources lists the files from which the cluster was copied, for earlier releases of testcluster.
 	Sources []string
+	// Variables holds the NAME=VALUE pairs that do not follow from the other fields.
+	Variables []string
 }
 
 // ClientsDir returns the directory that has a directory of client files for each user.
@@ -72,5 +76,5 @@ func (c Cluster) Environment() []string {
 	if c.User != "" {
 		all = append(all, "KAFKA_USER="+c.User, "KAFKA_PASSWORD="+c.Password, "KAFKA_SASL_MECHANISM="+c.Mechanism, "KAFKA_CLIENTS_DIR="+c.ClientsDir())
 	}
-	return all
+	return append(all, c.Variables...)
 }

@@ -3,16 +3,17 @@ package temporary
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
-	"path/filepath"
-	"strings"
+	"sync"
+	"time"
 
 	"weir/infra/stack"
 	"weir/ops/internal/drive"
-	"weir/ops/internal/stacks/client"
 	"weir/ops/internal/subnet"
 	"weir/ops/internal/tests/keeper"
 	"weir/provision/inventory"
+	"weir/provision/release"
 	"weir/provision/remote/timeout"
 )
 
@@ -20,23 +21,66 @@ import (
 type cluster struct {
 	keeper.Cluster
 	slot      slot
+	directory *os.File
+	command   int // the ID of the supervised process, or 0
 	inventory inventory.Cluster
 }
 
+// progressInterval is longer than the start of one broker with warm caches.
+const progressInterval = 20 * time.Second
+
 // start leaves nothing behind if it fails.
-func start(ctx context.Context, o keeper.Options, routes func() (subnet.Routing, error)) (c cluster, err error) {
+func start(ctx context.Context, first keeper.Request, routes func() (subnet.Routing, error)) (c cluster, err error) {
+	o := first.Options
 	d, err := declare(o)
 	if err != nil {
 		return c, err
 	}
-	if c.slot, err = reserve(ctx, routes, d.brokers, o.Say); err != nil {
+	if c.directory, err = newDirectory(); err != nil {
 		return c, err
 	}
-	c.Name, c.Dir, c.User, c.Sources = c.slot.name, c.slot.dir, d.user, d.sources
-	if err := c.create(ctx, d, o); err != nil {
-		return c, errors.Join(err, c.slot.remove())
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go reportProgress(ctx, o.Say)
+	fetch := sync.OnceValues(func() (release.Pack, error) { return fetchKafka(ctx, d.Kafka.Version, o.Say) })
+	go fetch() // the first lease has to build the image
+	if c.slot, err = reserve(ctx, routes, c.directory.Name(), first); err != nil {
+		return c, errors.Join(err, removeDirectory(c.directory))
 	}
+	c.Name, c.Dir, c.User, c.Sources = c.slot.name, c.directory.Name(), d.user, d.sources
+	pack, err := fetch()
+	if err == nil {
+		err = c.slot.loadCache(ctx, d.Kafka.Version, pack)
+	}
+	if err == nil {
+		err = c.create(ctx, d, o)
+	}
+	if err != nil {
+		return c, errors.Join(err, c.remove(ctx))
+	}
+	c.slot.saveCache(ctx, d.Kafka.Version, o.Say)
 	return c, nil
+}
+
+func reportProgress(ctx context.Context, say func(string)) {
+	for elapsed := progressInterval; ; elapsed += progressInterval {
+		select {
+		case <-time.After(progressInterval):
+			say(fmt.Sprintf("still starting after %.0f s", elapsed.Seconds()))
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// remove continues after an interrupt.
+func (c *cluster) remove(ctx context.Context) error {
+	return errors.Join(c.slot.lease.Release(ctx), removeDirectory(c.directory))
+}
+
+// abandon leaves the cluster running until the next run removes it.
+func (c *cluster) abandon(ctx context.Context) error {
+	return errors.Join(c.directory.Close(), c.slot.lease.Abandon(ctx))
 }
 
 func (c *cluster) create(ctx context.Context, d declaration, o keeper.Options) error {
@@ -71,47 +115,9 @@ func (c *cluster) create(ctx context.Context, d declaration, o keeper.Options) e
 	if err != nil {
 		return err
 	}
-	return c.writeClientFiles(logins)
-}
-
-// bootstrap returns the addresses of the listener for the tests.
-func bootstrap(c inventory.Cluster) []string {
-	switch published := c.PublishedListener(); {
-	case published != nil:
-		return c.BootstrapExternal(*published)
-	case c.Kafka.Closed():
-		return c.BootstrapPasswords()
-	case c.Kafka.TLS != nil:
-		return c.BootstrapTLS()
+	if err := c.writeClientFiles(logins); err != nil {
+		return err
 	}
-	return c.Bootstrap()
-}
-
-// writeClientFiles also fills in the connection details.
-func (c *cluster) writeClientFiles(logins map[string]stack.Login) error {
-	addresses, tls := bootstrap(c.inventory), c.inventory.Kafka.TLS
-	c.Bootstrap, c.Properties, c.Passwords = strings.Join(addresses, ","), filepath.Join(c.Dir, "client.properties"), map[string]string{}
-	properties := "bootstrap.servers=" + c.Bootstrap + "\n"
-	if tls != nil {
-		c.Authority = filepath.Join(c.Dir, "ca.pem")
-		properties += "security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.location=" + c.Authority + "\n"
-		if err := os.WriteFile(c.Authority, []byte(tls.Authority), 0o600); err != nil {
-			return err
-		}
-	}
-	if c.User == "" {
-		return os.WriteFile(c.Properties, []byte(properties), 0o600)
-	}
-	for user, l := range logins {
-		files := client.Client{
-			User: user, Password: l.Password, Mechanism: l.Mechanism, Reads: true,
-			Bootstrap: addresses, Authority: tls.Authority, Dir: filepath.Join(c.ClientsDir(), user),
-		}
-		if _, err := files.Write(); err != nil {
-			return err
-		}
-		c.Passwords[user] = l.Password
-	}
-	c.Password, c.Mechanism = logins[c.User].Password, logins[c.User].Mechanism
-	return os.Link(filepath.Join(c.ClientsDir(), c.User, "client.properties"), c.Properties)
+	c.Variables = c.variables(ctx, d.fixtures)
+	return c.allowMounts()
 }

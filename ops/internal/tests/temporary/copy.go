@@ -54,8 +54,13 @@ func (m *model) copyTo(d *declaration, o keeper.Options) (err error) {
 	m.copySettings(d)
 	m.copyTopics(d)
 	m.copyUsers(d)
+	if d.user != "" {
+		d.addFixturesUser()
+	}
 	if o.Like != "" {
 		m.compareServers(d)
+	} else {
+		m.addNamedTopics(d)
 	}
 	if m.Connect != nil && len(m.Connect.Connectors)+len(m.Connect.Mirrors) > 0 || len(m.Jobs)+len(m.Backups)+len(m.Kafka.Plugins) > 0 {
 		m.differs("has no connectors, mirrors, jobs, backups or plugins")

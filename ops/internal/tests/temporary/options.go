@@ -26,6 +26,8 @@ type declaration struct {
 	// user is the user whose credentials the tests get, and sources lists the files that were copied.
 	user    string
 	sources []string
+	// fixtures is the administrator that a copy with users gains.
+	fixtures string
 }
 
 // declare validates the options, and reads the files that they name.
@@ -70,6 +72,14 @@ func noteMisspellings(o keeper.Options) {
 	}
 }
 
+// CheckBrokers validates a number of brokers.
+func CheckBrokers(n int) error {
+	if n < 1 || n > maxBrokers {
+		return fmt.Errorf("the number of brokers must be between 1 and %d, got %d", maxBrokers, n)
+	}
+	return nil
+}
+
 // complete applies defaults and validates the options.
 func complete(o *keeper.Options) error {
 	newest := kafka.Newest
@@ -77,8 +87,8 @@ func complete(o *keeper.Options) error {
 		newest = kafka.DefaultVersion
 	}
 	o.Brokers, o.Version = cmp.Or(o.Brokers, 1), cmp.Or(o.Version, newest)
-	if o.Brokers < 1 || o.Brokers > maxBrokers {
-		return fmt.Errorf("the number of brokers must be between 1 and %d, got %d", maxBrokers, o.Brokers)
+	if err := CheckBrokers(o.Brokers); err != nil {
+		return err
 	}
 	if newest := kafka.NewestOf(o.Version); newest != "" {
 		o.Version = newest
@@ -99,8 +109,8 @@ func complete(o *keeper.Options) error {
 // consumer groups have no initial rebalance delay.
 func small(o keeper.Options) declaration {
 	d, java := declaration{brokers: o.Brokers, user: o.User}, "-XX:+UseSerialGC -XX:TieredStopAtLevel=1"
-	if slices.Contains([]string{kafka.DefaultVersion, kafka.Newest}, o.Version) {
-		java += " -XX:SharedArchiveFile=/var/cache/weir/kafka-" + o.Version + ".jsa"
+	if archive := classArchive(o.Version); archive != "" {
+		java += " -XX:SharedArchiveFile=/var/cache/weir/" + archive
 	}
 	d.Kafka = &stack.Kafka{Version: o.Version, Mode: string(kafka.KRaft), Receipt: new(false), Heap: "384m", JVMOptions: java, Config: stack.Settings{
 		"auto.create.topics.enable": "true", "group.initial.rebalance.delay.ms": "0", "log.cleaner.dedupe.buffer.size": "4194304",

@@ -3,13 +3,11 @@ package temporary
 import (
 	"fmt"
 	"net/netip"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"weir/infra/stack"
-	"weir/ops/internal/subnet"
 	"weir/ops/internal/tests/keeper"
 	"weir/provision/kafka"
 	"weir/testenv/golden"
@@ -86,7 +84,7 @@ func TestStackFile_ValidForEveryModel(t *testing.T) {
 			o.User = max(o.User, name)
 		}
 		for o.Brokers = 1; o.Brokers <= 3; o.Brokers++ {
-			if c, text := generate(t, o, 0); len(c.Users) != len(m.Users) {
+			if c, text := generate(t, o, 0); len(c.Users) != len(m.Users)+min(1, len(m.Users)) { // with the fixtures user
 				t.Errorf("%s has %d users, but its copy is\n%s", file, len(m.Users), text)
 			}
 		}
@@ -125,28 +123,5 @@ func TestOptions_NotesMisspelledSetting(t *testing.T) {
 	_, text := generate(t, keeper.Options{Config: map[string]string{"log.retention.hourz": "1", "num.partitions": "2"}}, 0)
 	if want := "no broker setting log.retention.hourz; did you mean log.retention.hours?"; !strings.Contains(text, want) || strings.Count(text, "# ") != 1 {
 		t.Errorf("got\n%s\nwant only the note %q", text, want)
-	}
-}
-
-func TestReserve_AvoidsSlotsAndSubnetsInUse(t *testing.T) {
-	t.Setenv("XDG_CACHE_HOME", t.TempDir())
-	taken := netip.MustParsePrefix("172.30.0.0/16")
-	next := func() slot {
-		s, err := reserve(t.Context(), func() (subnet.Routing, error) { return subnet.Routing{Routes: []netip.Prefix{taken}}, nil }, 1, func(line string) { t.Error(line) })
-		if err != nil || s.subnet.Overlaps(taken) {
-			t.Fatalf("got %+v, %v", s, err)
-		}
-		t.Cleanup(s.release)
-		return s
-	}
-	first, second := next(), next()
-	if first.name == second.name || first.subnet == second.subnet || first.dir == second.dir {
-		t.Errorf("two clusters are %+v and %+v", first, second)
-	}
-	if err := os.RemoveAll(first.dir); err != nil {
-		t.Fatal(err)
-	}
-	if first.release(); next().name != first.name {
-		t.Errorf("%s was not reused", first.name)
 	}
 }

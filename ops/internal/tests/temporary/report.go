@@ -44,7 +44,7 @@ func brokerLogs(ctx context.Context, out *strings.Builder, s *opsconn.Session, m
 }
 
 // deniedRequests compares the denials with the declared ACLs, because a test may have left the cluster unavailable.
-func deniedRequests(ctx context.Context, out *strings.Builder, s *opsconn.Session, machines []string) {
+func (c *cluster) deniedRequests(ctx context.Context, out *strings.Builder, s *opsconn.Session, machines []string) {
 	if !s.Cluster.Kafka.Closed() {
 		return
 	}
@@ -63,6 +63,18 @@ func deniedRequests(ctx context.Context, out *strings.Builder, s *opsconn.Sessio
 	}
 	denials, omitted := denial.Summarize(entries, bindings, s.Cluster.Users)
 	writeDenials(out, denials, omitted, s.Cluster.Topics)
+	for _, u := range s.Cluster.Users {
+		if u.Name == c.User && !slices.ContainsFunc(u.ACLs, allowsProducerID) {
+			fmt.Fprintf(out, "%s has no write permission, so an idempotent producer fails with CLUSTER_AUTHORIZATION_FAILED, which Kafka does not log\n"+
+				"if %[1]s produces records, list their topics under that user's key write\n", u.Name)
+		}
+	}
+}
+
+// allowsProducerID reports whether an ACL authorizes InitProducerId without a transactional ID (KIP-679).
+func allowsProducerID(a access.ACL) bool {
+	needed, applies := map[string]string{access.Topic: access.Write, access.Cluster: "IdempotentWrite"}[a.Resource]
+	return applies && !a.Deny && (a.Operation == needed || a.Operation == "All")
 }
 
 // writeDenials does not indent the grants, because the user may be declared in a team's file or in a stack file.

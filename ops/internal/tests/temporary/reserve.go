@@ -6,126 +6,79 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"os"
-	"path/filepath"
 	"syscall"
-	"time"
 
 	"weir/infra/stack"
 	"weir/ops/internal/subnet"
+	"weir/ops/internal/tests/keeper"
+	"weir/provision/release"
 )
 
-// Test clusters are numbered. Each number has a subnet, usually 172.30.NUMBER.0/24, and a directory, which stays locked
-// as long as the cluster's keeper is alive.
+// Test clusters are numbered. Each number has a stack name and a subnet, usually 172.30.NUMBER.0/24.
 const (
 	firstNumber = 200
 	lastNumber  = 249
 )
 
-// removeTimeout bounds removing a cluster. Removal continues after an interrupt.
-const removeTimeout = 2 * time.Minute
+var errNoSubnet = errors.New("every candidate subnet overlaps a network of this host")
 
 // slot holds the resources of one number.
 type slot struct {
-	name, dir string
-	subnet    netip.Prefix
-	basePort  int
-	release   func()
+	name     string
+	subnet   netip.Prefix
+	basePort int
+	lease    *stack.Lease
 }
 
-func slots() (all []slot, _ error) {
-	cache, err := os.UserCacheDir()
-	for number := firstNumber; number <= lastNumber; number++ {
-		name := fmt.Sprint("test-", number)
-		all = append(all, slot{name: name, dir: filepath.Join(cache, "weir", name), subnet: netip.MustParsePrefix(fmt.Sprintf("172.30.%d.0/24", number))})
-	}
-	return all, err
-}
-
-// reserve locks the first free slot, after it has removed the clusters that have no keeper.
-func reserve(ctx context.Context, routes func() (subnet.Routing, error), machines int, say func(string)) (slot, error) {
-	all, err := slots()
-	if err != nil {
-		return slot{}, err
-	}
-	for _, s := range all {
-		s.removeIfAbandoned(say)
+// reserve leases the first free slot for the project in dir, after it has removed the clusters that have no keeper.
+func reserve(ctx context.Context, routes func() (subnet.Routing, error), dir string, first keeper.Request) (slot, error) {
+	say := first.Options.Say
+	removed, sweepErr := stack.SweepLeases(ctx)
+	for _, name := range removed {
+		say("removed cluster " + name + ", which an earlier run had left")
 	}
 	r, err := routes()
 	if err = cmp.Or(err, r.EngineErr); err != nil {
 		return slot{}, err
 	}
+	if sweepErr != nil {
+		say("cannot remove an earlier run's cluster: " + sweepErr.Error())
+	}
 	r.InterfaceAddrs = nil // every existing container network belongs to something else
-	for _, s := range all {
-		if s.release, err = lock(s.dir + ".lock"); errors.Is(err, syscall.EWOULDBLOCK) {
-			continue
-		} else if err != nil {
-			return slot{}, err
+	spec := stack.LeaseSpec{Project: dir, Shared: release.Shared(), Outlives: first.Outlives}
+	for number := firstNumber; number <= lastNumber; number++ {
+		s := slot{name: fmt.Sprint("test-", number), subnet: netip.MustParsePrefix(fmt.Sprintf("172.30.%d.0/24", number))}
+		if err = s.occupy(ctx, r, spec, say); !inUse(err) {
+			return s, err
 		}
-		if err = s.occupy(ctx, r, machines); err == nil {
-			return s, nil
-		}
-		s.release()
 	}
-	return slot{}, fmt.Errorf("all %d slots for test clusters are in use or unusable; the last one: %w", len(all), err)
+	return slot{}, fmt.Errorf("all %d slots for test clusters are in use or unusable; the last one: %w", lastNumber-firstNumber+1, err)
 }
 
-// occupy chooses the subnet and the ports of a locked slot, and creates its directory.
-func (s *slot) occupy(ctx context.Context, r subnet.Routing, machines int) (err error) {
+func inUse(err error) bool {
+	return errors.As(err, new(*stack.ForeignError)) || errors.Is(err, errNoSubnet) || errors.Is(err, syscall.EADDRINUSE)
+}
+
+func (s *slot) occupy(ctx context.Context, r subnet.Routing, spec stack.LeaseSpec, say func(string)) (err error) {
 	if s.subnet, err = r.Free(s.subnet); err != nil {
-		return errors.New("every candidate subnet overlaps a network of this host")
+		return errNoSubnet
 	}
-	if s.basePort, err = r.BasePort(s.subnet, machines); err != nil {
+	spec.Stack, spec.Subnet = s.name, s.subnet
+	if s.lease, err = stack.AcquireLease(ctx, spec, say); err != nil || s.lease.Routable {
 		return err
 	}
-	if err := stack.CheckOwner(ctx, s.dir, s.name); errors.As(err, new(*stack.ForeignError)) { // another user's cluster
-		return err
+	if err := s.forward(); err != nil {
+		return errors.Join(err, s.lease.Release(ctx))
 	}
-	return os.Mkdir(s.dir, 0o700)
+	return nil
 }
 
-func (s slot) removeIfAbandoned(say func(string)) {
-	_, err := os.Stat(s.dir)
-	if err == nil {
-		s.release, err = lock(s.dir + ".lock")
+// forward also covers the machines that a test may add with ops up.
+func (s *slot) forward() (err error) {
+	s.basePort, err = subnet.Routing{Publish: true}.BasePort(s.subnet, maxBrokers)
+	for i := 0; i < maxBrokers && err == nil; i++ {
+		address := subnet.Address(s.subnet, i)
+		err = s.lease.Forward(stack.Containers{Subnet: s.subnet.String(), BasePort: s.basePort}.PublishedPort(address), address)
 	}
-	if err != nil {
-		return
-	}
-	if err := s.remove(); err != nil {
-		say(err.Error())
-	} else {
-		say("removed cluster " + s.name + ", which an earlier run had left")
-	}
-}
-
-// remove removes the containers and the directory of a locked slot, and releases it. It does not touch containers of the same
-// name that belong to another user.
-func (s slot) remove() error {
-	defer s.release()
-	ctx, cancel := context.WithTimeout(context.Background(), removeTimeout)
-	defer cancel()
-	err := stack.CheckOwner(ctx, s.dir, s.name)
-	if err == nil {
-		_, err = stack.Sweep(ctx, s.name)
-	}
-	if err != nil && !errors.As(err, new(*stack.ForeignError)) {
-		return fmt.Errorf("remove the containers of %s: %w", s.name, err)
-	}
-	return os.RemoveAll(s.dir)
-}
-
-// lock locks a file until release is called or the process exits.
-func lock(path string) (release func(), err error) {
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return nil, err
-	}
-	file, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600)
-	if err != nil {
-		return nil, err
-	}
-	if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
-		return nil, errors.Join(err, file.Close())
-	}
-	return func() { _ = file.Close() }, nil
+	return err
 }

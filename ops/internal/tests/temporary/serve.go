@@ -25,7 +25,7 @@ const actionTimeout = time.Minute
 var errCallerExited = errors.New("the caller has exited")
 
 // Serve responds to the requests for one cluster.
-func Serve(ctx context.Context, in io.Reader, out io.Writer, routes func() (subnet.Routing, error)) error {
+func Serve(process context.Context, in io.Reader, out io.Writer, routes func() (subnet.Routing, error)) error {
 	decoder, respond := json.NewDecoder(in), responder(out)
 	decoder.DisallowUnknownFields() // ignoring a newer option would start the wrong cluster
 	var first keeper.Request
@@ -37,8 +37,8 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, routes func() (subn
 			respond(keeper.Response{Note: line}, nil)
 		}
 	}
-	ctx, requests := receive(ctx, decoder)
-	c, err := start(ctx, first.Options, routes)
+	ctx, requests := receive(process, decoder)
+	c, err := start(ctx, first, routes)
 	if respond(keeper.Response{Cluster: c.Cluster}, err); err != nil {
 		return nil
 	}
@@ -50,9 +50,12 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, routes func() (subn
 		case <-ctx.Done():
 		}
 	}
-	if !first.Outlives || !errors.Is(context.Cause(ctx), errCallerExited) {
-		respond(keeper.Response{}, c.slot.remove())
+	if errors.Is(context.Cause(ctx), errCallerExited) {
+		if killCommand(c.command); first.Outlives {
+			return c.abandon(process)
+		}
 	}
+	respond(keeper.Response{}, c.remove(ctx))
 	return nil
 }
 
@@ -72,7 +75,7 @@ func responder(out io.Writer) func(keeper.Response, error) {
 // receive returns the requests, and a context that Close or the end of the input cancels.
 func receive(ctx context.Context, decoder *json.Decoder) (context.Context, <-chan keeper.Request) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	requests := make(chan keeper.Request, 1)
+	requests := make(chan keeper.Request) // unbuffered, so that the end of the input cannot overtake a request
 	go func() {
 		for ctx.Err() == nil {
 			var r keeper.Request
@@ -94,10 +97,13 @@ func (c *cluster) perform(ctx context.Context, r keeper.Request) (string, error)
 	switch r.Action {
 	case keeper.Fault:
 		return "", stack.Fault(ctx, c.Name, r.Machine, r.Fault)
+	case keeper.Supervise:
+		c.command = r.PID
+		return "", nil
 	case keeper.Logs:
 		return c.report(ctx, brokerLogs)
 	case keeper.Denials:
-		return c.report(ctx, deniedRequests)
+		return c.report(ctx, c.deniedRequests)
 	}
 	return "", fmt.Errorf("unknown action %q", r.Action)
 }

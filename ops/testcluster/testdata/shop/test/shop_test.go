@@ -1,0 +1,9 @@
+package shop
+
+import (
+	"testing"
+
+	"weir/ops/testcluster"
+)
+
+func TestOwn(t *testing.T) { testcluster.New(t, testcluster.Options{}) }
