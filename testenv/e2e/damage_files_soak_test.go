@@ -80,7 +80,7 @@ func (c *filesCluster) runCases(t *testing.T) {
 			ran++
 			if c.damage(t, node, d); c.followAdvice(t) {
 				reported++
-			} else if d.unit() != "weir-kafka" {
+			} else if c.wantAllRecords(t); d.unit() != "weir-kafka" { // a restart can hide the loss by copying the replica again
 				c.restart(t, node, d.unit())
 			} else if os.Getenv("WEIR_SOAK_BATCH") != "" {
 				batches[d.action] = append(batches[d.action], d)
