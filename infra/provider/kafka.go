@@ -359,7 +359,7 @@ func (e *Env) guardBrokers(ctx context.Context, k *KafkaArgs, previous []*KafkaA
 	change := k.change(ctx, e)
 	change.Previous, change.Departures = kafkaDeclarations(previous), departures
 	change.PlannedDrain, _ = ctx.Value(plannedDrainKey{}).([]int32)
-	change.Planned, change.KeepRetention = &e.update.Retention, e.Repair != nil
+	change.Planned, change.Repair = &e.update.Retention, e.Repair != nil
 	change.TopicMinISR = maps.Clone(k.TopicMinInsyncReplicas)
 	maps.DeleteFunc(change.TopicMinISR, func(name string, _ int) bool { return e.Repair.keepsTopic(name) })
 	change.RequireConfirmation = slices.ContainsFunc(append([]*KafkaArgs{k}, previous...), func(a *KafkaArgs) bool { return value(a.RequireConfirmation) })

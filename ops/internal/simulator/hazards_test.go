@@ -97,6 +97,8 @@ var hazardous = map[string]string{
 	"no voter stops while another has a damaged file": "plain:1 empty-quorum-state:m2 heap up fails=may_not_survive avoids=restart",
 
 	// Damage in ZooKeeper mode. The member on m3 leads.
+	"a deleted segment blocks an update":            "zookeeper:1 deleted-segment:m3 heap up refused=0.log_is_missing pulumi-up refused=0.log_is_missing" + rebuildGaps + " up succeeds",
+	"a deleted segment blocks a KRaft update":       "plain:1 deleted-segment:m3 heap up refused=0.log_is_missing",
 	"a deleted segment also blocks another broker":  "zookeeper:1 deleted-segment:m3 ops_roll_--yes_--only=m1 refused=0.log_is_missing" + rebuildGaps + " roll succeeds",
 	"no member restarts while one is damaged":       "zookeeper:1 damage-member:m1 ops_roll_--yes_--zookeeper refused=m1.*checksum ops-repair succeeds ops_roll_--yes_--zookeeper succeeds",
 	"a roll stops when a member is damaged":         "zookeeper:1 restart>damage-member:m3 ops_roll_--yes_--zookeeper fails=m3.*checksum avoids=m[23]:_restart",

@@ -40,8 +40,8 @@ type Change struct {
 	Consent
 	// RequireConfirmation requires consent for every expiry of records, and not only for an unwritten one.
 	RequireConfirmation bool
-	// KeepRetention keeps the brokers' manual retention settings if reverting them needs consent, instead of refusing the change.
-	KeepRetention bool
+	// Repair is true for ops repair, which keeps the brokers' manual retention settings if reverting them needs consent, instead of refusing the change.
+	Repair bool
 	// Planned, if not nil, receives the brokers' new retention for the preview of the topics.
 	Planned *expiry.Planned
 	// TopicMinISR holds the min.insync.replicas that each declared topic gets after the change.
@@ -113,7 +113,7 @@ func (c Change) guard(ctx context.Context, roll restartgate.Roll, choose func(co
 		return Guarded{}, err
 	}
 	g := Guarded{emptied: emptied(roll.Disks), Probe: c.probe(roll), newVoters: newVoters(spec, previous)}
-	if g.Expiries = c.expiries(ctx, roll); c.KeepRetention && (expiry.Consent{}).Check(g.Expiries) != nil { // a plan consents to everything
+	if g.Expiries = c.expiries(ctx, roll); c.Repair && (expiry.Consent{}).Check(g.Expiries) != nil { // a plan consents to everything
 		c.keepRetention(roll.Settings, g.Expiries)
 		g.Expiries = c.expiries(ctx, roll)
 	}
@@ -133,7 +133,7 @@ func (c Change) guard(ctx context.Context, roll restartgate.Roll, choose func(co
 	if err := checkReplacedInPlace(ctx, g.Guard, change); err != nil {
 		return Guarded{}, err
 	}
-	g.Guard = WithRoles(g.Guard, change)
+	g.Guard = c.requireIntactReplicas(WithRoles(g.Guard, change), roll.Disks)
 	return g, nil
 }
 

@@ -65,7 +65,7 @@ func (c Change) expiryGate(roll restartgate.Roll) func(context.Context, int32) e
 			return err
 		}
 		err = c.ExpireRecords.Check(all)
-		if err != nil && c.KeepRetention {
+		if err != nil && c.Repair {
 			c.keepRetention(roll.Settings, all)
 			return nil
 		}
