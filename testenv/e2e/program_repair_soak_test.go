@@ -14,7 +14,7 @@ import (
 // customNetwork holds the first three octets of the addresses of a custom program's machines.
 const customNetwork = "172.30.91"
 
-// perMachine repeats a text for the machines 1 to 3, with the number in place of each #.
+// perMachine repeats a text for the machines 1 to 3, and replaces each # with the number.
 func perMachine(text string) (all string) {
 	for _, n := range []string{"1", "2", "3"} {
 		all += strings.ReplaceAll(text, "#", n)
@@ -108,6 +108,8 @@ func wantRepairable(t *testing.T, s shell) {
 	})
 	step(t, "damaged replica", func(t *testing.T) {
 		on(t, damaged, "rm "+kafkaData+"/orders-0/*.log")
+		wantAll(t, s.must(t, pulumiFailed, "sed -i s/320m/321m/ Pulumi*.yaml && "+pulumiUp).all(), "before any broker restarts", "ops repair")
+		s.must(t, 0, "sed -i s/321m/320m/ Pulumi*.yaml")
 		wantAll(t, s.must(t, 0, "ops repair --dry-run").all(), "to rebuild 1 replica")
 		output := follow(t, verify, " --yes")
 		wantAll(t, output, "kafka on k-2: rebuilt 1 replica", "is healthy")
