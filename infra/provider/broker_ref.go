@@ -48,7 +48,7 @@ func redactBrokers(a recorder.Recorder, brokers []BrokerRef) {
 }
 
 // explainNewBrokers tells a user of the Pulumi CLI, once, why a change of the brokers updates every topic and user. Hiding that
-// diff would leave the old addresses in the state, which is all that a refresh or a deletion receives.
+// diff would leave the old addresses in the state, and a refresh or a deletion receives only the state.
 func (e *Env) explainNewBrokers(ctx context.Context, stored, declared []BrokerRef) {
 	if e.Driver == PulumiCLI && !slices.EqualFunc(stored, declared, func(a, b BrokerRef) bool { return a.Address == b.Address }) {
 		e.update.BrokersExplained.Do(func() {

@@ -86,9 +86,21 @@ func (e *Env) removedTopics(ctx context.Context, brokers p.CheckRequest) (all []
 		case states[name].Len() > 0:
 			all = append(all, Topic{e}.describeRemoval(ctx, states[name]))
 		default:
-			records := e.records(ctx, name, new(adapter.Decode[KafkaArgs](brokers.State)).admin)
-			all = append(all, fmt.Sprintf("removing topic %s deletes all its records if deleteData was set; it has %s, so check that with `ops preview`\n%s", name, records, hint.Line(safeMove)))
+			all = append(all, e.describeUnreadTopic(ctx, brokers, name))
 		}
 	}
 	return all
+}
+
+// describeUnreadTopic describes the removal of a topic that this process has not refreshed.
+func (e *Env) describeUnreadTopic(ctx context.Context, brokers p.CheckRequest, name string) string {
+	records := func() string { return e.records(ctx, name, new(adapter.Decode[KafkaArgs](brokers.State)).admin) }
+	stored := e.update.StoredInSiblings(ctx, update.Identity{Kind: topicKind, Name: name})
+	stored = slices.DeleteFunc(stored, func(c update.Claim) bool { return update.ScopeOf(c.URN) != update.ScopeOf(brokers.Urn) })
+	if len(stored) == 1 {
+		if o, err := update.DetailOf[ownership](stored[0]); err == nil {
+			return Topic{e}.removalText(TopicState{TopicArgs: TopicArgs{Name: name, DeleteData: &o.DeleteData}, Adopted: &o.Adopted}, records)
+		}
+	}
+	return fmt.Sprintf("removing topic %s deletes all its records if deleteData was set; it has %s, so check that with `ops preview`\n%s", name, records(), hint.Line(safeMove))
 }

@@ -2,7 +2,7 @@
 //
 //   - Package adapter fills the gaps in infer, and knows no resource type.
 //   - Package update holds the state of one update, such as claims, phases and moves.
-//   - This package has the resources. The method descriptor of each states its identity, passive inputs and handover. Those that
+//   - This package has the resources. The method descriptor of each states its identity, passive inputs and handover. Resources that
 //     install a component share the operations of package lifecycle.
 //
 // The provider decides when an update drains, rebalances, skips a deletion or postpones failed checks. The logic for changing

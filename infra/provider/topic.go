@@ -37,7 +37,7 @@ const topicKind update.Kind = "Topic"
 // descriptor states when a topic changes and when it is deleted.
 //
 // It changes when its inputs differ from the state, into which a refresh reads the actual topic. A new name is another topic. A repair
-// only creates a missing topic, unless it is told to revert changes.
+// only creates a missing topic, unless it has --revert-topics.
 //
 // It is deleted with its resource, unless another resource of the stack declares that name in the same cluster, or
 // [Topic.retentionReason] applies.
@@ -385,6 +385,9 @@ func (t Topic) Delete(ctx context.Context, req infer.DeleteRequest[TopicState]) 
 	admin, err := a.admin(ctx, t.env)
 	if err != nil {
 		return infer.DeleteResponse{}, err
+	}
+	if t.env.Driver == PulumiCLI { // its preview may not have named the loss
+		recorder.Warn(ctx, "deleteData is set, so topic "+a.Name+" is deleted with "+t.records(ctx, a))
 	}
 	err = t.declared(ctx, a).Delete(ctx, admin)
 	recorder.From(ctx).Failed(err)

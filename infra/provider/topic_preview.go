@@ -147,11 +147,15 @@ func (t Topic) removalWarnings(ctx context.Context, req p.CheckRequest) (all []s
 // describeRemoval describes the effect of deleting a topic's resource.
 func (t Topic) describeRemoval(ctx context.Context, state property.Map) string {
 	s := adapter.Decode[TopicState](state)
+	return t.removalText(s, func() string { return t.records(ctx, s.TopicArgs) })
+}
+
+func (t Topic) removalText(s TopicState, records func() string) string {
 	if reason := t.retentionReason(s); reason != "" {
 		return fmt.Sprintf("removing topic %s keeps it and its records in the cluster, because %s", s.Name, reason)
 	}
 	return fmt.Sprintf("removing topic %s deletes it and all its records (%s), unless another resource in this stack declares it\n%s",
-		s.Name, t.records(ctx, s.TopicArgs), hint.Line(safeMove))
+		s.Name, records(), hint.Line(safeMove))
 }
 
 const safeMove = "to move it to another stack, first apply deleteData: false here, then remove it, and import it there (" + ownershipManual + ")"

@@ -145,7 +145,7 @@ func (v Verification) deferred(ctx context.Context) (all []string) {
 }
 
 // removals returns the topics and users that the engine has yet to delete. Without a refresh, the last inventory lists the candidates.
-// The first verification has none, and asks the brokers.
+// The first verification has no such inventory, and queries the brokers.
 func (v Verification) removals(ctx context.Context, name string, last VerificationState) (all []update.Identity) {
 	for _, kind := range []update.Kind{topicKind, userKind} {
 		for _, outputs := range v.env.update.Stored.InScope(ctx, kind) {

@@ -59,6 +59,8 @@ func testProgram_DeletesOnlyItsOwnTopics(t *testing.T) {
 		s.Cluster["topics"] = []section{taken}
 		wantAll(t, s.run(t, 0, "pulumi preview"), "(300 records), unless another resource in this stack", "first apply deleteData: false")
 		wantAll(t, s.run(t, 0, "pulumi preview --refresh=false"), "it has 300 records")
+		s.run(t, 0, "pulumi config set weir:username other") // as after an edit of a stack file, another process refreshes
+		wantAll(t, s.run(t, 0, "pulumi preview"), "(300 records), unless another resource in this stack")
 		moved["deleteData"] = false
 		for _, s.Cluster["topics"] = range [][]section{{taken, moved}, {taken}} {
 			s.run(t, 0, pulumiUp)
@@ -87,7 +89,7 @@ func testProgram_DeletesOnlyItsOwnTopics(t *testing.T) {
 		wantAll(t, s.run(t, 0, pulumiUp+" --target '**::events/rebalance'"), "this update does not include the Kafka resource")
 	})
 	step(t, "an imported topic is deleted", func(t *testing.T) {
-		s.inApplication(t, 0, destroy)
+		wantAll(t, s.inApplication(t, 0, destroy), "topic shop.moved is deleted with")
 		wantNone(t, s.run(t, 0, "ops topic list"), "shop.moved")
 	})
 }

@@ -120,6 +120,13 @@ func (s *State) Predecessors(ctx context.Context) ([]Claim, error) {
 	}), err
 }
 
+// StoredInSiblings returns the resources with an identity that other processes have refreshed. The engine refreshes with the old
+// configuration of a provider, and starts another process if that has changed, as it has after every edit of a stack file.
+func (s *State) StoredInSiblings(ctx context.Context, i Identity) []Claim {
+	others, _ := s.siblings.Query(ctx, query{Identity: i, Stored: true}) // callers also work without a refresh
+	return slices.Concat(others...)
+}
+
 // inSameCluster returns the claims whose brokers have the cluster id of a deleted resource.
 func (s *State) inSameCluster(ctx context.Context, req p.DeleteRequest, all []Claim) ([]Claim, error) {
 	id, err := s.rules.of(req.Urn).ClusterID(ctx, req.Properties)

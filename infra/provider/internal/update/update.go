@@ -36,7 +36,7 @@ type Rules struct {
 	Recreated bool
 	// Detail, if set, returns the value of [Claim.Detail].
 	Detail func(property.Map) any
-	// HandOver, if set, runs instead of a deletion while the program still declares the object. It describes what is kept, or returns "".
+	// HandOver, if set, runs instead of a deletion while the program still declares the object. It describes the remaining object, or returns "".
 	HandOver func(context.Context, Handover) (kept string, err error)
 	// Checked, if set, runs after a successful check, with the checked inputs.
 	Checked func(context.Context, p.CheckRequest)
