@@ -66,7 +66,7 @@ func Start(ctx context.Context, o Options) (*Cluster, error) { return start(ctx,
 func start(ctx context.Context, o Options, outlives bool) (*Cluster, error) {
 	ops, err := filepath.EvalSymlinks(filepath.Join(programs.Dir("."), programs.Provider)) // an unrelated program is also called ops
 	if err != nil {
-		return nil, fmt.Errorf("weir's program ops is not on PATH: %w", err)
+		return nil, fmt.Errorf("weir's program ops is not on PATH; install weir's package, or add a checkout's bin directory (%w)", err)
 	}
 	process, c, err := keeper.Start(ctx, ops, keeper.Options(o), outlives)
 	if err != nil {

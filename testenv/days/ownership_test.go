@@ -62,7 +62,7 @@ func (d *day) updateIn(s step, r result) *stackUpdate {
 
 func (u *stackUpdate) deletes(c claim) bool { return c.deleteData && (!c.adopted || u.deletesAdopted) }
 
-// deletions returns the topics that the update deletes if it completes, and all that it may delete. u can be nil.
+// deletions returns the topics that the update deletes if it completes, and the topics that it may delete. u can be nil.
 func (u *stackUpdate) deletions() (certain, possible []string) {
 	if u == nil {
 		return nil, nil

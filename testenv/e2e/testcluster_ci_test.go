@@ -97,7 +97,7 @@ ls -l "$WEIR_CACHE"/machines/*.jsa; tar -cf "$HOME/cache.tar" -C "$WEIR_CACHE" .
 	}
 }
 
-// Two runners then start at once, and at least one of them finds the canceled job's cluster.
+// Two runners then start concurrently, and at least one of them finds the canceled job's cluster.
 func testOpsTest_SharesEngine(t *testing.T) {
 	root, user := newRunner(t)
 	job := stackName + "-job"

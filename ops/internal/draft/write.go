@@ -71,7 +71,7 @@ func Restore(ctx context.Context, a *app.App, p drive.Project) (written bool, er
 	return true, nil
 }
 
-// withSafeguards adds the keys that are off by default only because older stacks lack them.
+// withSafeguards adds the keys that are off by default only because older stacks omit them.
 func (d Draft) withSafeguards(name string) Draft {
 	_, builtin := Builtin(name)
 	disposable := builtin && d.Containers > 0

@@ -11,6 +11,7 @@ import (
 	"weir/provision/machine"
 	"weir/provision/machine/journal"
 	"weir/provision/machine/mount"
+	"weir/provision/message/hint"
 	"weir/provision/workstation/runlog"
 	"weir/provision/zookeeper"
 )
@@ -43,7 +44,9 @@ func ResyncMembers(ctx context.Context, a *app.App, s *opsconn.Session, consent 
 			return nil, err
 		}
 		r := zookeeper.Resync{Ensemble: e, Member: *next, Now: time.Now()}
-		if err := resync(ctx, a, s, r, all); err != nil {
+		if err := resync(ctx, a, s, r, all); err != nil && ctx.Err() != nil {
+			return nil, hint.Wrap(err, "ZooKeeper on %s may be stopped; to resume, run "+hint.DirectRepair, name)
+		} else if err != nil {
 			return nil, err
 		}
 		if done(r); !r.Starts() {

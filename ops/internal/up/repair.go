@@ -49,7 +49,7 @@ It changes nothing if a file or secret that the applied configuration refers to 
 later update is unfinished, it only resynchronizes ZooKeeper.
 
 For a Cluster resource, it runs your program with the Pulumi CLI, and updates only that cluster.
-For any other program of your own, it rebuilds replicas, resynchronizes ZooKeeper and removes leftover
+For any other custom program, it rebuilds replicas, resynchronizes ZooKeeper and removes leftover
 settings and throttles. It leaves the other repairs to pulumi up --refresh.
 
 With --certificates, it only renews the certificates that are due, and restarts the running services

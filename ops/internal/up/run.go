@@ -298,7 +298,7 @@ func (r *run) summarize() {
 	r.summarized = true
 }
 
-// report prints a summary of the changes. A repair does not know yet that there are none, because other steps follow its update.
+// report prints a summary of the changes. A repair does not know its changes yet, because other steps follow its update.
 func (r *run) report(context.Context) error {
 	if r.changes.Any() || r.stack.Options.Repair == nil {
 		r.summarize()

@@ -38,7 +38,7 @@ func (s slot) loadCache(ctx context.Context, version string, pack release.Pack) 
 	return s.lease.CopyIn(ctx, classArchive(version))
 }
 
-// saveCache waits for a class archive that a machine is building, because a test may end or kill that machine at once.
+// saveCache waits for a class archive that a machine is building, because a test may end or kill that machine immediately.
 func (s slot) saveCache(ctx context.Context, version string, say func(string)) {
 	if classArchive(version) == "" {
 		return

@@ -5,8 +5,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// killCommand kills the command of a killed ops test, with its descendants. It spares those that have left the session, such as
-// a build daemon or another keeper. The command has no process group of its own, because it shares the terminal with ops.
+// killCommand kills the command of a killed ops test, with its descendants. It spares processes that have left the session, such as
+// a build daemon or another keeper. The command has no separate process group, because it shares the terminal with ops.
 func killCommand(pid int) {
 	session, err := unix.Getsid(pid)
 	if pid <= 1 || err != nil {

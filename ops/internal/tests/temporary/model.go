@@ -53,7 +53,7 @@ func readStack(like string) (*model, error) {
 	}
 	text, err := os.ReadFile(file)
 	if err != nil {
-		return nil, fmt.Errorf("cannot read stack %s: %w", name, err)
+		return nil, hint.Wrap(fmt.Errorf("cannot read stack %s: %w", name, err), "pass the NAME of a file Pulumi.NAME.yaml in this project, or its path")
 	}
 	if _, declared, err := stack.Besides(text); !declared && err == nil {
 		return nil, hint.Wrap(fmt.Errorf("%s declares no cluster", file), "for a team's file, or one that a Cluster resource includes, use --include")

@@ -53,7 +53,7 @@ func isBelow(file, dir string) bool {
 	return err == nil && filepath.IsLocal(relative)
 }
 
-// writeKey needs no hard links, which removable drives often lack.
+// writeKey needs no hard links, which removable drives often do not support.
 func writeKey(file string, key store.Key) error {
 	f, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, fs.ErrExist) {
