@@ -17,6 +17,7 @@ import (
 	"weir/provision/component/catalog"
 	"weir/provision/fleet/rollout"
 	"weir/provision/machine"
+	"weir/provision/message/hint"
 )
 
 // Progress prints the engine's events as lines. Each line shows the elapsed time, the machine or resource, and
@@ -162,6 +163,9 @@ func (p *Progress) message(d *apitype.DiagnosticEvent) {
 	}
 	switch d.Severity {
 	case "warning":
+		if cause, hints := hint.Split(event.PlainText(d.Message)); len(hints) > 0 && !strings.HasPrefix(table.Clean(cause), unfinished) {
+			text = table.Clean(strings.Join(append([]string{cause}, hints...), "; "))
+		}
 		p.warnings.add(text, p.console.Warn)
 	case "info", "info#err":
 		p.step(splitMachine(text))

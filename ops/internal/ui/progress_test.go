@@ -173,3 +173,9 @@ func TestProgress_FitsTheTerminal(t *testing.T) {
 		t.Errorf("got %q, want every word, and the command on one line", out.String())
 	}
 }
+
+func TestProgress_SeparatesHintFromWarning(t *testing.T) {
+	if got, want := shown(false, diagnostic("warning", "the topic is kept\nhint: delete it")), "the topic is kept; delete it"; !strings.Contains(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
