@@ -81,8 +81,9 @@ func testOpsTest_FeedsConsumer(t *testing.T) {
 	output := user.must(t, 7, `ops test --include shop.yaml -- sh -ec '
 echo invoice | ops console producer --client-config "$KAFKA_CLIENTS_DIR/$KAFKA_FIXTURES_USER" billing.invoices
 ops console consumer --client-config "$KAFKA_CLIENT_PROPERTIES" billing.invoices --from-beginning --to-end | sed s/^/read:/
+sed "s/username=./&other/" "$KAFKA_CLIENT_PROPERTIES" | ops topic list --client-config /dev/stdin || true
 echo "GOFLAGS=$GOFLAGS"; exit 7'`)
-	wantAll(t, output, "undeclared topics billing.invoices", "read:invoice", "shop has no write permission", "GOFLAGS=-count=1")
+	wantAll(t, output, "undeclared topics billing.invoices", "read:invoice", "refused a login", "shop has no write permission", "GOFLAGS=-count=1")
 }
 
 func testOpsTest_FillsCache(t *testing.T) {

@@ -63,10 +63,24 @@ func (c *cluster) deniedRequests(ctx context.Context, out *strings.Builder, s *o
 	}
 	denials, omitted := denial.Summarize(entries, bindings, s.Cluster.Users)
 	writeDenials(out, denials, omitted, s.Cluster.Topics)
+	failedLogins(ctx, out, s, machines)
 	for _, u := range s.Cluster.Users {
 		if u.Name == c.User && !slices.ContainsFunc(u.ACLs, allowsProducerID) {
-			fmt.Fprintf(out, "%s has no write permission, so an idempotent producer fails with CLUSTER_AUTHORIZATION_FAILED, which Kafka does not log\n"+
-				"if %[1]s produces records, list their topics under that user's key write\n", u.Name)
+			fmt.Fprintf(out, "only if a producer failed with CLUSTER_AUTHORIZATION_FAILED, which Kafka does not log: "+
+				"%s has no write permission; list the producer's topics under that user's key write\n", u.Name)
+		}
+	}
+}
+
+// loginLines is the number of each broker's latest lines that are searched for a failed login.
+const loginLines = 200
+
+func failedLogins(ctx context.Context, out *strings.Builder, s *opsconn.Session, machines []string) {
+	entries, _, _ := logs.Read(ctx, s, logs.Query{Machines: machines, Lines: loginLines, Units: func(string) []string { return []string{kafka.Unit} }})
+	for _, e := range entries {
+		if strings.Contains(e.Message, "Failed authentication") && strings.Contains(e.Message, "invalid credentials") {
+			fmt.Fprintf(out, "%s refused a login; check the password, and that any librdkafka is 2.6.1 or newer (docs/clients.md#kcat-and-older-librdkafka-clients)\n", e.Machine)
+			return
 		}
 	}
 }
