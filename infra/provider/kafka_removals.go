@@ -95,7 +95,7 @@ func (e *Env) removedTopics(ctx context.Context, brokers p.CheckRequest) (all []
 // describeUnreadTopic describes the removal of a topic that this process has not refreshed.
 func (e *Env) describeUnreadTopic(ctx context.Context, brokers p.CheckRequest, name string) string {
 	records := func() string { return e.records(ctx, name, new(adapter.Decode[KafkaArgs](brokers.State)).admin) }
-	stored := e.update.StoredInSiblings(ctx, update.Identity{Kind: topicKind, Name: name})
+	stored := e.update.Inherited(update.Identity{Kind: topicKind, Name: name})
 	stored = slices.DeleteFunc(stored, func(c update.Claim) bool { return update.ScopeOf(c.URN) != update.ScopeOf(brokers.Urn) })
 	if len(stored) == 1 {
 		if o, err := update.DetailOf[ownership](stored[0]); err == nil {

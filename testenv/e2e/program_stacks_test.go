@@ -68,6 +68,8 @@ func testProgram_DeletesOnlyItsOwnTopics(t *testing.T) {
 		s.inApplication(t, 0, "pulumi import weir:index:Topic shop.moved shop.moved --yes --skip-preview --generate-code=false")
 		wantNone(t, s.inApplication(t, 0, pulumiUp, imported), "already exists")
 		wantNone(t, s.inApplication(t, 0, pulumiUp+" --replace '**::shop.moved'", imported), "already exists")
+		s.inApplication(t, 0, "pulumi config set weir:securityProtocol SASL_SSL")
+		wantNone(t, s.inApplication(t, 0, pulumiUp+" --replace '**::shop.moved'", imported), "already exists")
 		ledgers[1].check(t)
 	})
 	step(t, "more partitions move keys", func(t *testing.T) {

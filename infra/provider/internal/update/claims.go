@@ -29,6 +29,8 @@ type query struct {
 	ByClusterID bool
 	// Stored requests the stored resources instead of the declared ones.
 	Stored bool
+	// Snapshot requests the result of [State.snapshot] instead.
+	Snapshot bool
 }
 
 // Claim is a resource that may manage an object. It holds no secret, because it is sent to other processes.
@@ -43,6 +45,9 @@ type Claim struct {
 	ClusterID, Unknown string
 	// Detail describes the resource to another one of its kind.
 	Detail json.RawMessage
+	// Identity and Locations are set in a snapshot.
+	Identity  Identity
+	Locations []string
 }
 
 // DetailOf decodes [Claim.Detail].
@@ -53,7 +58,9 @@ func DetailOf[T any](c Claim) (detail T, err error) {
 
 // claims responds to a query with the resources that this process has constructed or checked.
 func (s *State) claims(ctx context.Context, q query) (all []Claim) {
-	if q.Stored {
+	if q.Snapshot {
+		return s.snapshot(ctx)
+	} else if q.Stored {
 		return s.claimsIn(ctx, &s.Stored, q)
 	}
 	for urn := range s.Constructed.With(q.Identity) {
@@ -111,6 +118,10 @@ func (s *State) Predecessors(ctx context.Context) ([]Claim, error) {
 	q := query{Identity: s.rules.identity(req.Urn, req.Properties), Locations: s.rules.of(req.Urn).Locations(req.Properties), ByClusterID: true, Stored: true}
 	others, err := s.siblings.Query(ctx, q)
 	replaced := slices.DeleteFunc(s.claimsIn(ctx, &s.Latest, q), func(c Claim) bool { return c.URN != req.Urn })
+	for _, c := range s.Inherited(q.Identity) {
+		c.Elsewhere = !Overlap(q.Locations, c.Locations)
+		replaced = append(replaced, c)
+	}
 	clusterID := sync.OnceValue(func() string {
 		id, _ := s.rules.of(req.Urn).ClusterID(ctx, req.Properties) // an unknown cluster matches none
 		return id
@@ -118,13 +129,6 @@ func (s *State) Predecessors(ctx context.Context) ([]Claim, error) {
 	return slices.DeleteFunc(slices.Concat(append(others, s.claims(ctx, q), replaced)...), func(c Claim) bool {
 		return c.Elsewhere && (c.ClusterID == "" || c.ClusterID != clusterID())
 	}), err
-}
-
-// StoredInSiblings returns the resources with an identity that other processes have refreshed. The engine refreshes with the old
-// configuration of a provider, and starts another process if that has changed, as it has after every edit of a stack file.
-func (s *State) StoredInSiblings(ctx context.Context, i Identity) []Claim {
-	others, _ := s.siblings.Query(ctx, query{Identity: i, Stored: true}) // callers also work without a refresh
-	return slices.Concat(others...)
 }
 
 // inSameCluster returns the claims whose brokers have the cluster id of a deleted resource.

@@ -76,6 +76,8 @@ type State struct {
 	// changed has the scopes with a created or updated resource, and postponed the work that follows a scope's deletions.
 	changed   Map[string, bool]
 	postponed Map[string, *Postponed]
+	// inherited is written only by Join.
+	inherited map[Identity][]Claim
 	// siblings is nil if this process serves all of the engine's providers.
 	siblings *siblings.Member[query, []Claim]
 }
@@ -87,12 +89,6 @@ func New(rules map[Kind]Rules) *State {
 		r.rules = rules
 	}
 	return s
-}
-
-// Join shares the claims with the other provider processes of an engine, until leave is called.
-func (s *State) Join(ctx context.Context, engine int) (leave func() error, err error) {
-	s.siblings, err = siblings.Join(engine, func(q query) []Claim { return s.claims(ctx, q) })
-	return s.siblings.Close, err
 }
 
 // Map is a typed [sync.Map].
