@@ -113,7 +113,7 @@ func (b authBroker) authenticate(port int, user, secret string) error {
 	if user == "" {
 		c.Net.SASL.Mechanism, c.Net.SASL.TokenProvider = sarama.SASLTypeOAuth, fixedToken(secret)
 	}
-	conn := sarama.NewBroker(fmt.Sprintf("%s:%d", b.machines[0].Address, port))
+	conn := sarama.NewBroker(fmt.Sprintf("%s:%d", b.existingCluster.machines[0].Address, port))
 	if err := conn.Open(c); err != nil {
 		return err
 	}
@@ -157,11 +157,11 @@ func (b authBroker) wantUsers(t *testing.T, when string) {
 func (b authBroker) wantRefusal(t *testing.T, args []string, parts ...string) {
 	t.Helper()
 	const pid = "pgrep -f ' [k]afka[.]Kafka '"
-	before := on(t, b.machines[0], pid)
+	before := on(t, b.existingCluster.machines[0], pid)
 	r, err := b.ops(t.Context(), args...)
 	t.Logf("ops %s:\n%s", args[0], r.all())
-	if after := on(t, b.machines[0], pid); err != nil || r.code == 0 || after != before {
-		t.Errorf("ops %s: %v, exit code %d; the broker was process %q and is %q", args[0], err, r.code, before, after)
+	if after := on(t, b.existingCluster.machines[0], pid); err != nil || r.code == 0 || after != before {
+		t.Errorf("ops %s: got error %v, exit code %d and PID %q, want a failure and PID %q", args[0], err, r.code, after, before)
 	}
 	wantAll(t, r.all(), parts...)
 }
@@ -169,7 +169,7 @@ func (b authBroker) wantRefusal(t *testing.T, args []string, parts ...string) {
 // adopt adopts the broker after two refusals, and checks its users and the stack's files.
 func (b authBroker) adopt(t *testing.T) {
 	t.Helper()
-	m, flags := b.machines[0], b.flags(t)
+	m, flags := b.existingCluster.machines[0], b.flags(t)
 	flags[1] = fmt.Sprintf("%s=root@%s", m.Name, m.Address)
 	adopt := slices.Concat([]string{"adopt", b.stack, "--yes"}, flags)
 	on(t, m, "touch -d '1 minute' /etc/auth/jaas.conf")
@@ -197,11 +197,11 @@ func TestSoakAdoptKeepsAuthentication(t *testing.T) {
 		b := newAuthBroker(t, 64, kafka.DefaultVersion, "secured.OAuthBearerValidatorCallbackHandler\n", "export JAVA_TOOL_OPTIONS='"+jaas+"'")
 		b.adopt(t)
 		up := []string{"up", "--stack", b.stack, "--yes"}
-		editStackFile(t, b.project, b.stack, func(_, k map[string]any) { k["version"] = kafka.Newest })
+		b.forStack(b.stack).editCluster(t, func(_, k map[string]any) { k["version"] = kafka.Newest })
 		b.wantRefusal(t, up, "set "+expectedIssuer)
-		editStackFile(t, b.project, b.stack, func(_, k map[string]any) { k["config"].(map[string]any)[expectedIssuer] = "idp" })
+		b.forStack(b.stack).editCluster(t, func(_, k map[string]any) { k["config"].(map[string]any)[expectedIssuer] = "idp" })
 		wantAll(t, b.mustOps(t, 0, up...).stdout, "is healthy")
-		wantAll(t, on(t, b.machines[0], "readlink /opt/weir/kafka/current"), kafka.Newest)
+		wantAll(t, on(t, b.existingCluster.machines[0], "readlink /opt/weir/kafka/current"), kafka.Newest)
 		b.wantUsers(t, "after the upgrade")
 	})
 }

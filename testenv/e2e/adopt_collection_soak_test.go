@@ -396,7 +396,7 @@ func (s *confluentCluster) wantAdopted(t *testing.T, then func(p project, stack 
 	l := startLoadAs(t, "meanwhile", s.brokers, s.client(t, "shop", shopPassword))
 	before := s.unauthorizedError(t)
 	if !strings.Contains(before, "not authorized") {
-		t.Fatalf("a user without rights is told %q", before)
+		t.Fatalf("user without ACLs: got %q, want an authorization error", before)
 	}
 	p, stack := newTestProject(t), adoptStack+"-"+s.machines[0].Name
 	r := p.mustOps(t, 0, slices.Concat([]string{"adopt", stack, "--yes"}, s.flags(t), flags)...)
@@ -409,7 +409,7 @@ func (s *confluentCluster) wantAdopted(t *testing.T, then func(p project, stack 
 		wantAll(t, on(t, s.machines[0], "cat /etc/weir/kafka/secrets.properties; stat -c '%U %a' /etc/weir/kafka/secrets.properties"), adminPassword, "weir-kafka 400")
 	}
 
-	editStackFile(t, p, stack, func(_, k map[string]any) { k["config"].(map[string]any)["socket.request.max.bytes"] = 104857601 })
+	p.forStack(stack).editCluster(t, func(_, k map[string]any) { k["config"].(map[string]any)["socket.request.max.bytes"] = 104857601 })
 	wantAll(t, p.mustOps(t, 0, "up", "--stack", stack, "--yes").stdout, "is healthy")
 
 	if s.mechanism == "SCRAM-SHA-512" {
@@ -430,10 +430,10 @@ func (s *confluentCluster) wantAdopted(t *testing.T, then func(p project, stack 
 		return all["9091"] == want && all["9092"] == want && all["9093"] == want
 	})
 	if after := on(t, m, "pgrep java | sort"); after != pids {
-		t.Errorf("servers were restarted for it: they were %q, and are %q", pids, after)
+		t.Errorf("got PIDs %q, want %q", after, pids)
 	}
 	if after := s.unauthorizedError(t); after != before {
-		t.Errorf("a user without rights was told %q, and is told %q", before, after)
+		t.Errorf("user without ACLs: got %q, want %q", after, before)
 	}
 	l.finish(t)
 }

@@ -125,7 +125,7 @@ func TestAdopt_DedicatedControllers_Soak(t *testing.T) {
 	h := newDedicatedNodes(t, 21, 22, 23, 24)
 	p := h.wantNodesAdopted(t, kafka.DefaultVersion, "3 brokers, 3 dedicated controllers")
 	wantAll(t, p.mustOps(t, 0, "describe", "controller", "103", "--stack", adoptStack).stdout, famsHome+"/metadata")
-	wantLogLevelsApplied(t, p, adoptStack, h.machines, "103")
+	wantLogLevelsApplied(t, h.adoptedBy(p), "103")
 }
 
 // The stack file is edited between the discovery and the first change, as by a user who declines the prompt.
@@ -146,13 +146,13 @@ func TestAdopt_RefusesOmittedVoters_Soak(t *testing.T) {
 	}, slices.Concat([]string{"adopt", adoptStack, "--yes"}, h.flags(t))...); err != nil {
 		t.Fatal(err)
 	}
-	editStackFile(t, p, adoptStack, func(_, k map[string]any) {
+	p.forStack(adoptStack).editCluster(t, func(_, k map[string]any) {
 		first := h.machines[0]
 		k["voters"], k["config"].(map[string]any)[kafka.VotersKey] = []string{first.Name}, "1@"+first.Address+":9093"
 	})
 	wantAll(t, p.mustOps(t, 1, "up", "--stack", adoptStack, "--yes").all(), "nodes [2 3] are voters", "declare its current roles")
 	if after := processes(); !slices.Equal(after, before) {
-		t.Errorf("the servers' processes are %v, were %v; want the same", after, before)
+		t.Errorf("got PIDs %v, want %v", after, before)
 	}
 	if err := os.WriteFile(file, found, 0o600); err != nil {
 		t.Fatal(err)
@@ -175,17 +175,17 @@ func (h existingCluster) wantNodesAdopted(t *testing.T, version, found string) p
 	wantAll(t, r.stdout, "found Kafka "+version+", cluster "+kraftID+": "+found, "is healthy")
 	wantAll(t, p.mustOps(t, 0, "up", "--stack", adoptStack, "--no-verify").stdout, "no changes, checked in")
 
-	editStackFile(t, p, adoptStack, func(_, k map[string]any) { k["version"] = kafka.Newest })
+	p.forStack(adoptStack).editCluster(t, func(_, k map[string]any) { k["version"] = kafka.Newest })
 	wantAll(t, p.mustOps(t, 0, "up", "--stack", adoptStack, "--yes-finalize").all(), "is healthy")
 
 	// Without the static voter list, a broker could not find the controllers, so its removal must be rejected.
 	before := on(t, h.machines[0], "cat /etc/weir/kafka/server.properties")
-	editStackFile(t, p, adoptStack, func(_, k map[string]any) { delete(k["config"].(map[string]any), kafka.VotersKey) })
+	p.forStack(adoptStack).editCluster(t, func(_, k map[string]any) { delete(k["config"].(map[string]any), kafka.VotersKey) })
 	wantAll(t, p.mustOps(t, 1, "preview", "--stack", adoptStack).all(), "add "+kafka.VotersKey+" back to kafka.config")
 	wantAll(t, p.mustOps(t, 1, "up", "--stack", adoptStack, "--yes").all(), "add "+kafka.VotersKey+" back to kafka.config, or switch to a dynamic quorum",
 		"bin/ops up --stack "+adoptStack+" --yes-finalize")
 	if after := on(t, h.machines[0], "cat /etc/weir/kafka/server.properties"); after != before {
-		t.Errorf("the file was changed all the same:\n%s", difference(before, after))
+		t.Errorf("got these changes in server.properties, want none:\n%s", difference(before, after))
 	}
 	wantAll(t, p.mustOps(t, 0, "up", "--stack", adoptStack, "--yes-finalize").all(), "is healthy")
 	wantAll(t, p.mustOps(t, 0, "up", "--stack", adoptStack, "--no-verify").stdout, "no changes, checked in")

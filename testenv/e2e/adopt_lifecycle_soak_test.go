@@ -17,13 +17,13 @@ func TestAdopt_ThenChangeOverrideAndRollBack_Soak(t *testing.T) {
 	h.requireSudoPassword(t)
 	before := h.identity(t)
 	l := startLoad(t, "meanwhile", h.brokers)
-	p := newTestProject(t)
-	p.pulumi(t, "", "stack", "init", "--no-select", adoptStack)
-	p.secrets(t, adoptStack, map[string]string{"sudoPassword": usersPassword})
+	p := newProject(t, adoptStack)
+	p.initPulumiStack(t)
+	p.setPulumiSecrets(t, map[string]string{"sudoPassword": usersPassword})
 	p.mustOps(t, 0, slices.Concat([]string{"adopt", adoptStack, "--yes"}, h.flags(t))...)
 
-	editStackFile(t, p, adoptStack, func(_, k map[string]any) { k["overrides"].([]any)[0].(map[string]any)["heap"] = "300m" })
-	wantOnlyRestarted(t, p, adoptStack, h.machines, h.different)
+	p.forStack(adoptStack).editCluster(t, func(_, k map[string]any) { k["overrides"].([]any)[0].(map[string]any)["heap"] = "300m" })
+	wantOnlyRestarted(t, h.adoptedBy(p), h.different)
 	l.finish(t)
 	h.wantMessages(t, "kept", keptMessages)
 
@@ -34,7 +34,7 @@ func TestAdopt_ThenChangeOverrideAndRollBack_Soak(t *testing.T) {
 		return err == nil && len(found) == keptMessages
 	})
 	if after := h.identity(t); after != before {
-		t.Errorf("ids were changed:\n%s", difference(before, after))
+		t.Errorf("got changed IDs, want the original ones:\n%s", difference(before, after))
 	}
 }
 
@@ -42,7 +42,7 @@ func TestAdopt_ThenMigrateUpgradeAndReplaceMachine_Soak(t *testing.T) {
 	h, replacement := existingCluster{}.create(t, kafkaTree(t), 21, 22, 23), tempMachine(t, 24)
 	h.seedTopic(t, "kept", keptMessages)
 	l := startLoad(t, "meanwhile", h.brokers)
-	p := newTestProject(t)
+	p := newProject(t, adoptStack)
 	p.mustOps(t, 0, slices.Concat([]string{"adopt", adoptStack, "--yes"}, h.flags(t))...)
 	h.modernize(t, p, replacement)
 	l.finish(t)

@@ -141,17 +141,17 @@ systemctl start all
 // repairsCrashLoopingBroker gives the only broker a setting that crashes it a few seconds after each start,
 // then reverts the setting while the broker is running. The fix must go through even though no broker can
 // respond to the safety check.
-func repairsCrashLoopingBroker(t *testing.T, p project, stack string, h existingCluster) {
+func repairsCrashLoopingBroker(t *testing.T, p project, h existingCluster) {
 	const key = "authorizer.class.name"
-	editStackFile(t, p, stack, func(_, k map[string]any) { k["config"].(map[string]any)[key] = "java.lang.Object" })
-	wantAll(t, p.mustOps(t, 1, "up", "--stack", stack, "--yes", "--no-verify").all(), "weir-kafka.service failed to start")
-	editStackFile(t, p, stack, func(_, k map[string]any) { delete(k["config"].(map[string]any), key) })
+	p.editCluster(t, func(_, k map[string]any) { k["config"].(map[string]any)[key] = "java.lang.Object" })
+	wantAll(t, p.mustOps(t, 1, "up", "--yes", "--no-verify").all(), "weir-kafka.service failed to start")
+	p.editCluster(t, func(_, k map[string]any) { delete(k["config"].(map[string]any), key) })
 	eventually(t, "the broker runs, until it falls again", func() bool {
 		return on(t, h.machines[0], "systemctl is-active weir-kafka || true") == "active\n"
 	})
 	began := time.Now()
-	p.mustOps(t, 0, "up", "--stack", stack, "--yes", "--no-verify")
+	p.mustOps(t, 0, "up", "--yes", "--no-verify")
 	if took := time.Since(began); took > 4*time.Minute {
-		t.Errorf("it was corrected after %s: that is no better than waiting", took)
+		t.Errorf("got a repair after %s, want one within 4 minutes", took)
 	}
 }

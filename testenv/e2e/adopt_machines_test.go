@@ -9,7 +9,6 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/release"
 	"weir/provision/remote"
-	"weir/testenv"
 )
 
 // adoptCase describes a typical manual installation of a single broker. Kafka is installed in /opt/kafka and
@@ -31,7 +30,7 @@ type adoptCase struct {
 	wantOutput       []string
 	after, wantAfter string
 	// then runs additional checks on the adopted cluster.
-	then func(t *testing.T, p project, stack string, h existingCluster)
+	then func(t *testing.T, p project, h existingCluster)
 	// fails is true if the new server is expected to fail to start, so that the old one is restarted.
 	fails bool
 }
@@ -141,11 +140,7 @@ func runAdoptCases(t *testing.T, cases []adoptCase) {
 // install creates the machine and starts its servers.
 func (s adoptCase) install(t *testing.T, tree release.Pack, number int) existingCluster {
 	t.Helper()
-	t.Cleanup(func() {
-		if err := testenv.Remove(cleanupContext(t), bareStack, fmt.Sprintf("bare-%d", number)); err != nil {
-			t.Error(err)
-		}
-	})
+	cleanUpBareMachines(t, number)
 	h := existingCluster{machines: bareMachines(t, number)}
 	m := h.machines[0]
 	h.brokers = []string{m.Address + ":9092"}
@@ -169,7 +164,7 @@ func (s adoptCase) install(t *testing.T, tree release.Pack, number int) existing
 	if s.kraft {
 		settings = singleBrokerSettings + kraftSettings
 	} else if !strings.Contains(s.script, "zookeeper") {
-		t.Fatal("nothing starts ZooKeeper")
+		t.Fatal("got a script that does not mention ZooKeeper, want one that starts it")
 	}
 	if s.hosts != "" {
 		on(t, m, "echo 127.0.1.1 "+s.hosts+" >>/etc/hosts")
@@ -191,7 +186,7 @@ func (s adoptCase) run(t *testing.T, tree release.Pack, number int) {
 	if len(s.refused) == 0 { // a rejected adoption ends too quickly for a load test to prove anything
 		finish = startLoad(t, "meanwhile", h.brokers).finish
 	}
-	p := newTestProject(t)
+	p := newProject(t, stack)
 	flags := h.flags(t)
 	flags[1] = fmt.Sprintf("%s=root@%s", m.Name, m.Address)
 	adopt := slices.Concat([]string{"adopt", stack, "--yes"}, flags)
@@ -200,22 +195,22 @@ func (s adoptCase) run(t *testing.T, tree release.Pack, number int) {
 		before := on(t, m, "pgrep java")
 		wantAll(t, p.mustOps(t, 1, adopt...).stderr, s.refused...)
 		if after := on(t, m, "pgrep java"); after != before {
-			t.Errorf("the server that was refused does not run on: it was process %s, now %s", before, after)
+			t.Errorf("after the refused adoption: got PID %s, want %s", after, before)
 		}
 	case s.fails:
 		wantAll(t, p.mustOps(t, 1, adopt...).all(), "weir-kafka.service failed to start", "the original server was restarted")
 	default:
 		wantAll(t, p.mustOps(t, 0, adopt...).stdout, append(s.wantOutput, "is healthy")...)
-		wantAll(t, p.mustOps(t, 0, "up", "--stack", stack, "--no-verify").stdout, "no changes, checked in")
+		wantAll(t, p.mustOps(t, 0, "up", "--no-verify").stdout, "no changes, checked in")
 	}
 	finish(t)
 	h.wantMessages(t, "kept", 1000)
 	if s.then != nil {
-		s.then(t, p, stack, h)
+		s.then(t, p, h)
 	}
 	if s.after != "" {
 		if left := on(t, m, s.after); left != strings.ReplaceAll(s.wantAfter, "ADDRESS", m.Address) {
-			t.Errorf("after the take-over got\n%swant\n%s", left, s.wantAfter)
+			t.Errorf("after the adoption: got\n%swant\n%s", left, s.wantAfter)
 		}
 	}
 }

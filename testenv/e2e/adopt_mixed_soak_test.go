@@ -70,46 +70,46 @@ func TestAdopt_MixedRoles_Soak(t *testing.T) {
 		existingCluster{brokers: []string{fmt.Sprint(gateway, ":", first)}}.wantMessages(t, "kept", keptMessages)
 	}
 	step(t, "external listener is kept", func(t *testing.T) { wantExternal(t, firstPort) })
-	step(t, "log levels", func(t *testing.T) { wantLogLevelsApplied(t, p, adoptStack, h.machines, "2") })
+	step(t, "log levels", func(t *testing.T) { wantLogLevelsApplied(t, h.adoptedBy(p), "2") })
 	step(t, "new disk and heap on one broker", func(t *testing.T) {
-		editStackFile(t, p, adoptStack, func(_, k map[string]any) {
+		p.forStack(adoptStack).editCluster(t, func(_, k map[string]any) {
 			override := k["overrides"].([]any)[0].(map[string]any)
 			override["heap"], override["dataDirs"] = "300m", append(override["dataDirs"].([]any), "/srv/disk3")
 		})
-		wantOnlyRestarted(t, p, adoptStack, h.machines, odd.Name)
+		wantOnlyRestarted(t, h.adoptedBy(p), odd.Name)
 		wantAll(t, on(t, odd, "cat /srv/disk3/meta.properties; ps -C java -o args="), "cluster.id="+kraftID, "-Xmx300m")
 		p.mustOps(t, 0, "drift", "--stack", adoptStack) // the restarted broker has the log levels of its file
 	})
 	step(t, "new external address", func(t *testing.T) {
-		editStackFile(t, p, adoptStack, func(_, k map[string]any) {
+		p.forStack(adoptStack).editCluster(t, func(_, k map[string]any) {
 			k["externalListeners"].([]any)[0].(map[string]any)["advertised"] = fmt.Sprintf("%s:{%d+id}", gateway, firstPort+len(machines)-1)
 		})
 		p.mustOps(t, 0, "up", "--stack", adoptStack, "--yes", "--no-verify")
 		wantExternal(t, firstPort+len(machines))
 	})
 	step(t, "external listener is removed", func(t *testing.T) {
-		editStackFile(t, p, adoptStack, func(_, k map[string]any) { delete(k, "externalListeners") })
-		before := kafkaPIDs(t, h.machines)
+		p.forStack(adoptStack).editCluster(t, func(_, k map[string]any) { delete(k, "externalListeners") })
+		before := h.adoptedBy(p).kafkaPIDs(t)
 		p.mustOps(t, 0, "up", "--stack", adoptStack, "--yes", "--no-verify")
-		for i, pids := range kafkaPIDs(t, h.machines) {
+		for i, pids := range h.adoptedBy(p).kafkaPIDs(t) {
 			if pids == before[i] {
-				t.Errorf("%s was not restarted", h.machines[i].Name)
+				t.Errorf("%s: got the same PIDs, want a restart", h.machines[i].Name)
 			}
 			wantNone(t, on(t, h.machines[i], "cat /etc/weir/kafka/server.properties; ls /etc/weir/kafka"), "EXTERNAL", "listeners.json")
 		}
-		p.wantReceipt(t, adoptStack)
+		p.forStack(adoptStack).wantReceipt(t)
 		l.logPause(t)
 	})
 	step(t, "removing a disk with the only replica is refused", func(t *testing.T) {
 		p.mustOps(t, 0, "topic", "create", "single", "--partitions", "12", "--replication-factor", "1", "--yes", "--stack", adoptStack)
 		produceNumbered(t, h.brokers, "single", 1000)
-		editStackFile(t, p, adoptStack, func(_, k map[string]any) {
+		p.forStack(adoptStack).editCluster(t, func(_, k map[string]any) {
 			k["overrides"].([]any)[0].(map[string]any)["dataDirs"] = []any{famsHome + "/disk1"}
 		})
-		before := kafkaPIDs(t, h.machines)
+		before := h.adoptedBy(p).kafkaPIDs(t)
 		wantAll(t, p.mustOps(t, 1, "up", "--stack", adoptStack, "--yes", "--no-verify").all(), odd.Name, "single-")
-		if after := kafkaPIDs(t, h.machines); !slices.Equal(after, before) {
-			t.Errorf("the PIDs are %q, want %q", after, before)
+		if after := h.adoptedBy(p).kafkaPIDs(t); !slices.Equal(after, before) {
+			t.Errorf("got PIDs %q, want %q", after, before)
 		}
 	})
 	l.finish(t)

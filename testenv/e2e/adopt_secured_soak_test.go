@@ -30,7 +30,7 @@ func TestAdopt_SASLPlain_Soak(t *testing.T) {
 func (s *confluentCluster) postAdoptionChecks(t *testing.T) func(p project, stack string) {
 	return func(p project, stack string) {
 		t.Helper()
-		editStackFile(t, p, stack, func(c, _ map[string]any) {
+		p.forStack(stack).editCluster(t, func(c, _ map[string]any) {
 			c["monitoring"] = map[string]any{}
 			c["topics"] = []any{map[string]any{"name": "behavior", "partitions": 3}}
 			c["jobs"] = []any{map[string]any{"name": "producer", "kind": "producer", "machine": s.machines[0].Name, "topic": "behavior"}}
@@ -49,7 +49,7 @@ func (s *confluentCluster) postAdoptionChecks(t *testing.T) func(p project, stac
 		})
 		wantAll(t, p.mustOps(t, 0, "user", "list", "--stack", stack).stdout, "late")
 		for _, declared := range []bool{true, false} { // the user's existing ACLs must survive, so the client keeps producing
-			editStackFile(t, p, stack, func(c, _ map[string]any) {
+			p.forStack(stack).editCluster(t, func(c, _ map[string]any) {
 				users := c["users"].(map[string]any)
 				delete(users, "shop")
 				if declared {
@@ -70,7 +70,7 @@ func (s *confluentCluster) postAdoptionChecks(t *testing.T) func(p project, stac
 		other.mustOps(t, 0, append([]string{"stack", "recover", stack}, s.flags(t)...)...)
 		wantNone(t, other.mustOps(t, 0, "preview", "--stack", stack).stdout, "restart service", "change file")
 		if r := p.mustOps(t, 0, "console", "consumer", "behavior", "--stack", stack, "--from-beginning", "--count", "3"); strings.Count(r.stdout, "\n") != 3 {
-			t.Errorf("three records are shown as %q", r.stdout)
+			t.Errorf("got %q, want three records", r.stdout)
 		}
 	}
 }
@@ -152,7 +152,7 @@ func TestCertificateFiles_ReloadedAfterRenewal_Soak(t *testing.T) {
 		return true
 	})
 	if after := on(t, s.machines[0], brokers); after != pids {
-		t.Errorf("the broker was restarted for it: it was process %s, and is %s", pids, after)
+		t.Errorf("got broker PID %s, want %s", after, pids)
 	}
 	// Only a restart replaces the certificate of the Raft client.
 	verdict := p.mustOps(t, 10, "verify", "--stack", stack).stdout
@@ -182,7 +182,7 @@ func TestSecuredCluster_SwitchesToExternalCA_Soak(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(p.dir, "company.pem"), text, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	editStackFile(t, p, stack, func(_, k map[string]any) { k["tls"] = map[string]any{"authority": "company.pem"} })
+	p.forStack(stack).editCluster(t, func(_, k map[string]any) { k["tls"] = map[string]any{"authority": "company.pem"} })
 	issuer := func() string {
 		return on(t, s.machines[1], "echo | openssl s_client -connect "+s.machines[0].Address+":9096 2>/dev/null | openssl x509 -noout -issuer")
 	}

@@ -29,13 +29,7 @@ const famsHome = "/home/fams"
 // create installs and starts an unmanaged cluster on machines that are removed when the test ends.
 func (h existingCluster) create(t *testing.T, tree release.Pack, numbers ...int) existingCluster {
 	t.Helper()
-	t.Cleanup(func() {
-		for _, n := range numbers {
-			if err := testenv.Remove(cleanupContext(t), bareStack, fmt.Sprintf("bare-%d", n)); err != nil {
-				t.Error(err)
-			}
-		}
-	})
+	cleanUpBareMachines(t, numbers...)
 	h.machines = bareMachines(t, numbers...)
 	for _, m := range h.machines {
 		h.brokers = append(h.brokers, m.Address+":9092")
@@ -228,7 +222,7 @@ END
 func (h existingCluster) seedTopic(t *testing.T, topic string, count int) {
 	t.Helper()
 	config := loadConfig()
-	eventuallyWithin(t, 2*settleTimeout, "the cluster by hand takes a topic", func() bool {
+	eventuallyWithin(t, 2*settleTimeout, "the manually installed cluster creates a topic", func() bool {
 		admin, err := sarama.NewClusterAdmin(h.brokers, config)
 		if err != nil {
 			return false
@@ -286,7 +280,7 @@ func testAdopt_PreservesDataAndIDs(t *testing.T) {
 	before := h.identity(t)
 	l := startLoad(t, "meanwhile", h.brokers)
 
-	p := newTestProject(t)
+	p := newProject(t, adoptStack)
 	adopt := slices.Concat([]string{"adopt", adoptStack}, h.flags(t))
 	refused := p.mustOps(t, 2, adopt...)
 	wantAll(t, refused.stderr, "requires confirmation, but stdin is not a terminal", "--yes")
@@ -294,24 +288,23 @@ func testAdopt_PreservesDataAndIDs(t *testing.T) {
 	h.requireSudoPassword(t)
 	refused = p.mustOps(t, 1, adopt...)
 	wantAll(t, refused.stderr, "user fams cannot become root", "ops secret set sudoPassword --stack "+adoptStack)
-	p.pulumi(t, "", "stack", "init", "--no-select", adoptStack)
-	p.secrets(t, adoptStack, map[string]string{"sudoPassword": usersPassword})
+	p.initPulumiStack(t)
+	p.setPulumiSecrets(t, map[string]string{"sudoPassword": usersPassword})
 	r := p.mustOps(t, 0, adopt...)
 	wantCleanOutput(t, r, nil)
-	t.Logf("ops adopt said:\n%s", r.stdout)
 	wantAll(t, r.stdout, "found Kafka 3.9.2", "kafka.Kafka "+famsHome+"/kafka/config/server.properties", "stop and disable kafka.service",
 		"leaving dependent units running (kafka.service)",
 		famsHome+"/zk_data", "The old installation is left in place", "is healthy")
 
 	if after := h.identity(t); after != before {
-		t.Errorf("ids were changed:\n%s", difference(before, after))
+		t.Errorf("got changed IDs, want the original ones:\n%s", difference(before, after))
 	}
-	r = p.mustOps(t, 0, "up", "--stack", adoptStack, "--no-verify")
+	r = p.mustOps(t, 0, "up", "--no-verify")
 	wantAll(t, r.stdout, "no changes, checked in")
 	wantNoFileWith(t, p.dir, []string{usersPassword})
 	h.wantAdopted(t)
 	h.wantOneServerAtATime(t)
-	wantLogLevelsApplied(t, p, adoptStack, h.machines, "0")
+	wantLogLevelsApplied(t, h.adoptedBy(p), "0")
 
 	migrateToKRaft(t, p)
 	l.finish(t)
@@ -325,10 +318,10 @@ func (h existingCluster) wantOneServerAtATime(t *testing.T) {
 	last := h.machines[len(h.machines)-1]
 	order := on(t, last, "journalctl --no-pager --output cat --unit kafka.service --unit weir-zookeeper.service | grep -oE '^(Started weir-zookeeper|Stopping kafka)'")
 	if order != "Started weir-zookeeper\nStopping kafka\n" {
-		t.Errorf("on %s got\n%swant that the broker is stopped once weir's ZooKeeper runs", last.Name, order)
+		t.Errorf("%s: got\n%swant the broker to stop after weir's ZooKeeper has started", last.Name, order)
 	}
 	if failed := on(t, last, "systemctl list-units --failed --plain --no-legend 'zookeeper*' 'kafka*'"); failed != "" {
-		t.Errorf("on %s units are left failed:\n%s", last.Name, failed)
+		t.Errorf("%s: got failed units, want none:\n%s", last.Name, failed)
 	}
 }
 
@@ -342,16 +335,16 @@ func (h existingCluster) wantAdopted(t *testing.T) {
 		want := "weir-kafka " + h.brokerHeap(m) + " -XX:TieredStopAtLevel=1 kafka.Kafka /etc/weir/kafka/server.properties\n" +
 			"weir-zookeeper 256m -XX:TieredStopAtLevel=1 org.apache.zookeeper.server.quorum.QuorumPeerMain /etc/weir/zookeeper/zookeeper.properties\n"
 		if running != want {
-			t.Errorf("on %s there run\n%swant\n%s", m.Name, running, want)
+			t.Errorf("servers on %s: got\n%swant\n%s", m.Name, running, want)
 		}
 		settings := on(t, m, "cat /etc/weir/kafka/server.properties")
 		for _, line := range []string{"log.retention.hours=48", "auto.create.topics.enable=true", "min.insync.replicas=1", "num.partitions=1"} {
 			if !regexp.MustCompile("(?m)^" + regexp.QuoteMeta(line) + "$").MatchString(settings) {
-				t.Errorf("server.properties of %s lacks %s, as it was:\n%s", m.Name, line, settings)
+				t.Errorf("%s: got this server.properties, want it to keep %s:\n%s", m.Name, line, settings)
 			}
 		}
 		if has := strings.Contains(settings, "num.io.threads=4\n"); has != (m.Name == h.different) {
-			t.Errorf("server.properties of %s sets num.io.threads: %t; want it only on %q", m.Name, has, h.different)
+			t.Errorf("num.io.threads is set on %s: got %t, want it only on %q", m.Name, has, h.different)
 		}
 		wantAll(t, on(t, m, "systemctl is-enabled kafka.service 2>&1 || true; ls "+famsHome+"/kafka/config"), "server.properties")
 	}
@@ -414,10 +407,10 @@ func testAdopt_DisablesCrashLoopingUnit(t *testing.T) {
 	on(t, p.at, fakeServerFiles+crashLoopUnit)
 	plan := p.install(t, want)
 	if !hasStep(plan, provision.Change, "service", "by-hand.service") || !hasStep(plan, provision.Change, "data", fakeServerData) || plan.Interrupts() {
-		t.Errorf("the plan does not stop and disable by-hand.service, hand its data over, and interrupt nothing:\n%s", steps(plan))
+		t.Errorf("got this plan, want one that stops and disables by-hand.service, and adopts its data without an interruption:\n%s", steps(plan))
 	}
 	if left := on(t, p.at, "systemctl is-enabled by-hand || true; systemctl is-active by-hand || true; systemctl is-active weir-taken"); left != "disabled\nfailed\nactive\n" && left != "disabled\ninactive\nactive\n" {
-		t.Errorf("after the take-over the units are\n%s", left)
+		t.Errorf("after the adoption: got the states\n%swant the original unit disabled and stopped, and weir's unit active", left)
 	}
 }
 
@@ -428,7 +421,7 @@ func testAdopt_ReplacesManuallyStartedServer(t *testing.T) {
 	want := adoptingState(t, p)
 	const dir = fakeServerData
 	on(t, p.at, fakeServer)
-	eventually(t, "the server by hand is ready", func() bool {
+	eventually(t, "the manually started server is ready", func() bool {
 		return strings.TrimSpace(on(t, p.at, "ls /home/fams/taken/ready 2>/dev/null || true")) != ""
 	})
 	pid := strings.TrimSpace(on(t, p.at, "pgrep -u fams java"))
@@ -445,11 +438,11 @@ func testAdopt_ReplacesManuallyStartedServer(t *testing.T) {
 	}
 	plan := p.install(t, want)
 	if !hasStep(plan, provision.Stop, "process", pid) || !hasStep(plan, provision.Change, "data", dir) || !plan.Interrupts() {
-		t.Errorf("the plan does not end process %s, hand over its data, and interrupt:\n%s", pid, steps(plan))
+		t.Errorf("got this plan, want one that stops process %s, adopts its data and reports an interruption:\n%s", pid, steps(plan))
 	}
 	if left := on(t, p.at, "pgrep -u fams java || true; stat -c '%U:%G %a %n' "+dir+"; stat -c '%U:%G %n' "+dir+"/topic-0/log; systemctl is-active weir-taken"); left !=
 		"weir-taken:weir-taken 750 "+dir+"\nweir-taken:weir-taken "+dir+"/topic-0/log\nactive\n" {
-		t.Errorf("after the take-over there is\n%s", left)
+		t.Errorf("after the adoption: got\n%swant an active service whose user owns the data", left)
 	}
 }
 
@@ -469,7 +462,7 @@ func testAdopt_LeavesDependentUnitsRunning(t *testing.T) {
 	want := adoptingState(t, p)
 	undo(t, p.at, "systemctl stop 'by-hand*'; rm -rf /etc/systemd/system/by-hand*; systemctl daemon-reload")
 	on(t, p.at, dependentUnits)
-	eventually(t, "the server by hand is ready", func() bool {
+	eventually(t, "the manually started server is ready", func() bool {
 		return strings.TrimSpace(on(t, p.at, "ls /home/fams/taken/ready 2>/dev/null || true")) != ""
 	})
 	err := provision.Refuse(p.at.Name, want, p.observe(t, want))
@@ -483,18 +476,18 @@ func testAdopt_LeavesDependentUnitsRunning(t *testing.T) {
 	}
 	plan := p.install(t, want)
 	if wantMsg := "dependent units keep running: by-hand-BindsTo.service, by-hand-PartOf.service, by-hand-Requires.service"; !strings.Contains(steps(plan), wantMsg) {
-		t.Errorf("the plan does not say that %s:\n%s", wantMsg, steps(plan))
+		t.Errorf("got this plan, want it to contain %q:\n%s", wantMsg, steps(plan))
 	}
 	if states := on(t, p.at, "systemctl is-active by-hand by-hand-Requires by-hand-PartOf by-hand-BindsTo weir-taken || true"); states != "inactive\nactive\nactive\nactive\nactive\n" {
-		t.Errorf("after the take-over the units are\n%swant all but the first active", states)
+		t.Errorf("after the adoption: got the states\n%swant all units but the first active", states)
 	}
 	const restartDependent = "systemctl restart by-hand-Requires; systemctl is-active by-hand by-hand-Requires || true"
 	if states := on(t, p.at, restartDependent); states != "inactive\nactive\n" {
-		t.Errorf("after a restart of a dependent unit, the original unit and that unit are\n%swant inactive and active", states)
+		t.Errorf("after a restart of a dependent unit: got the states\n%swant the original unit inactive, and the dependent unit active", states)
 	}
 	on(t, p.at, "systemctl disable --quiet --now weir-taken; chown -R fams: "+fakeServerData)
 	if states := on(t, p.at, restartDependent); states != "active\nactive\n" {
-		t.Errorf("after a manual rollback, the original unit and the dependent unit are\n%swant both active", states)
+		t.Errorf("after a manual rollback: got the states\n%swant the original and the dependent unit active", states)
 	}
 }
 
@@ -507,7 +500,7 @@ func testRemoval_LeavesAdoptedDataWithOriginalOwner(t *testing.T) {
 	before := on(t, p.at, data)
 	p.install(t, want)
 	if taken := on(t, p.at, data); !strings.HasPrefix(taken, "weir-taken:weir-taken 750 .\n") {
-		t.Fatalf("the data was not taken over:\n%s", taken)
+		t.Fatalf("got these files, want weir-taken to own them:\n%s", taken)
 	}
 	removal, err := provision.Removal(p.at.Name, want, p.observe(t, want), false)
 	if err != nil {
@@ -517,6 +510,6 @@ func testRemoval_LeavesAdoptedDataWithOriginalOwner(t *testing.T) {
 		t.Fatal(err)
 	}
 	if after := on(t, p.at, data); after != before {
-		t.Errorf("after the removal there is\n%swant, as before it was taken over,\n%s", after, before)
+		t.Errorf("after the removal: got\n%swant the original files\n%s", after, before)
 	}
 }

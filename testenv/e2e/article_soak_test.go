@@ -19,13 +19,13 @@ func TestArticle_SlowOperations_Soak(t *testing.T) {
 	f.mustOps(t, 0, "up", "--yes", "--stack", articleStack, "--no-verify")
 	t.Run("server.2 with the address of server.3: member 2 never leads", f.testDuplicateAddress)
 	step(t, "rolling restart", func(t *testing.T) {
-		before := f.processes(t)
+		before := f.mainPIDs(t, kafkaUnit)
 		f.mustOps(t, 0, "verify", "--stack", articleStack, "--exit-when-healthy", "--timeout", "90s")
 		f.mustOps(t, 0, "roll", "--stack", articleStack, "--yes", "--zookeeper")
 		f.mustOps(t, 0, "verify", "--stack", articleStack, "--exit-when-healthy", "--timeout", "90s")
-		for i, now := range f.processes(t) {
+		for i, now := range f.mainPIDs(t, kafkaUnit) {
 			if now == before[i] {
-				t.Errorf("the broker of %s is the process %s that it was: it was not rolled", f.machines[i].Name, now)
+				t.Errorf("broker on %s: got the same PID %s, want a restart", f.machines[i].Name, now)
 			}
 		}
 	})
@@ -84,19 +84,19 @@ func (f articleCluster) wantDeletion(t *testing.T) {
 	up(0, with)
 	wantAll(t, up(1, without).all(), "topic scratch.1 was not deleted", "delete.topic.enable: true")
 	if output := marks(); strings.Contains(output, "scratch") {
-		t.Errorf("a deletion mark was left: %s", output)
+		t.Errorf("got the deletion marks %s, want none for scratch", output)
 	}
 	// Simulate a deletion marker left over from a time when the topic was undeclared.
 	shell("create /admin/delete_topics/user-behavior-topic x")
 	output := f.mustOps(t, 0, "preview", "--stack", articleStack).all()
 	_, advice, found := strings.Cut(output, "first remove the marker by running this on a cluster machine: ")
 	if !found {
-		t.Fatalf("the preview does not tell of the mark:\n%s", output)
+		t.Fatalf("got this preview, want it to report the deletion mark:\n%s", output)
 	}
 	advice, _, _ = strings.Cut(advice, "\n")
 	on(t, f.machines[0], advice+" 2>&1")
 	if output := marks(); strings.Contains(output, "user-behavior") {
-		t.Errorf("after %q there is still a mark: %s", advice, output)
+		t.Errorf("after %q: got the deletion marks %s, want none for the topic", advice, output)
 	}
 	up(0, strings.Replace(without, "    topics:\n", "      config: {delete.topic.enable: \"true\"}\n    topics:\n", 1))
 	eventually(t, "the topic's files are gone", func() bool {
@@ -111,7 +111,7 @@ func (f articleCluster) wantDeletion(t *testing.T) {
 func (f articleCluster) testDuplicateAddress(t *testing.T) {
 	file := f.addresses("tickTime=2000\ndataDir=/tmp/two\nclientPort=2191\ninitLimit=5\nsyncLimit=2\n" +
 		"server.1=192.168.1.1:2898:3898\nserver.2=192.168.1.3:2898:3898\nserver.3=192.168.1.3:2898:3898\n")
-	f.each(func(i int, m testenv.Machine) {
+	f.existing.each(func(i int, m testenv.Machine) {
 		on(t, m, fmt.Sprintf("mkdir -p /tmp/two; echo %d >/tmp/two/myid\ncat >/tmp/two.properties <<'END'\n%sEND\n", i+1, file)+
 			"export KAFKA_HEAP_OPTS=-Xmx128m KAFKA_JVM_PERFORMANCE_OPTS='"+quickJVM+"'\n"+
 			"setsid nohup timeout 180 "+tools+"zookeeper-server-start.sh /tmp/two.properties >/tmp/two.log 2>&1 </dev/null &")
@@ -137,7 +137,7 @@ func (f articleCluster) testDuplicateAddress(t *testing.T) {
 		first, second := mode(0), mode(1)
 		t.Logf("without member 3, members 1 and 2 are: %q, %q", first, second)
 		if second == "leader" {
-			t.Error("member 2 leads: then the misprint does no harm")
+			t.Error("got member 2 as the leader, want a follower, because the misprint affects only followers")
 		}
 	}
 }

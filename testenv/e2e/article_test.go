@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"weir/testenv"
 )
 
 // articleStack is the stack that reproduces the article's cluster exactly.
@@ -17,41 +15,26 @@ const articleStack = "e2e-article"
 // articleCluster is the three-machine cluster from the article. Each machine has a user fams with sudo access.
 type articleCluster struct {
 	project
-	existingCluster
+	existing existingCluster
 }
 
 // newArticleCluster creates the machines and runs ops init for them. The machines are removed when the test
 // ends.
 func newArticleCluster(t *testing.T) articleCluster {
 	t.Helper()
-	numbers := []int{31, 32, 33}
-	t.Cleanup(func() {
-		for _, n := range numbers {
-			if err := testenv.Remove(cleanupContext(t), bareStack, fmt.Sprintf("bare-%d", n)); err != nil {
-				t.Error(err)
-			}
-		}
-	})
-	f := articleCluster{project: newTestProject(t), existingCluster: existingCluster{machines: bareMachines(t, numbers...)}}
+	f := articleCluster{project: newProject(t, articleStack).withBareMachines(t, 31, 32, 33)}
+	f.existing.machines = f.machines
 	for _, m := range f.machines {
-		f.brokers = append(f.brokers, m.Address+":9092")
+		f.existing.brokers = append(f.existing.brokers, m.Address+":9092")
 		addFams(t, m)
 	}
-	f.mustOps(t, 0, append([]string{"init", articleStack, "--article"}, f.flags(t)...)...)
-	file := filepath.Join(f.dir, "Pulumi."+articleStack+".yaml")
-	config, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
+	f.mustOps(t, 0, append([]string{"init", articleStack, "--article"}, f.existing.flags(t)...)...)
 	// Shrink the JVMs, but leave everything else as in the article.
 	small := func(heap string) string {
 		return "plain: true\n      heap: " + heap + "\n      jvmOptions: \"" + quickJVM + "\"\n"
 	}
-	text := strings.Replace(string(config), "plain: true\n    kafka:", small("256m")+"    kafka:", 1)
-	text = strings.Replace(text, "plain: true\n    topics:", small("512m")+"    topics:", 1)
-	if err := f.write(articleStack, text); err != nil {
-		t.Fatal(err)
-	}
+	f.editFile(t, "plain: true\n    kafka:", small("256m")+"    kafka:")
+	f.editFile(t, "plain: true\n    topics:", small("512m")+"    topics:")
 	return f
 }
 
@@ -66,9 +49,9 @@ func (f articleCluster) addresses(text string) string {
 func testArticle_ClusterMatchesToTheLetter(t *testing.T) {
 	f := newArticleCluster(t)
 	step(t, "install", func(t *testing.T) {
-		r := f.mustOps(t, 0, "up", "--yes", "--stack", articleStack)
+		r := f.mustOps(t, 0, "up", "--yes")
 		wantAll(t, r.stdout, "cluster "+articleStack+" is healthy")
-		wantAll(t, f.mustOps(t, 0, "up", "--stack", articleStack, "--no-verify").stdout, "no changes, checked in")
+		wantAll(t, f.mustOps(t, 0, "up", "--no-verify").stdout, "no changes, checked in")
 		f.wantConfigFiles(t)
 		f.wantUserAndDataDir(t)
 	})
@@ -76,31 +59,31 @@ func testArticle_ClusterMatchesToTheLetter(t *testing.T) {
 
 	step(t, "drift", func(t *testing.T) {
 		// A manual change is detected and reverted, which restarts only the affected broker.
-		before := f.processes(t)
+		before := f.mainPIDs(t, kafkaUnit)
 		on(t, f.machines[2], "echo num.io.threads=3 >>"+articleConfig+"/server.properties")
-		wantAll(t, f.mustOps(t, 10, "drift", "--stack", articleStack).stdout, f.machines[2].Name, "num.io.threads=3")
-		f.mustOps(t, 0, "up", "--yes", "--stack", articleStack)
-		for i, now := range f.processes(t) {
+		wantAll(t, f.mustOps(t, 10, "drift").stdout, f.machines[2].Name, "num.io.threads=3")
+		f.mustOps(t, 0, "up", "--yes")
+		for i, now := range f.mainPIDs(t, kafkaUnit) {
 			if (now != before[i]) != (i == 2) {
-				t.Errorf("the broker of %s is process %s, was %s; want that of %s alone to be another", f.machines[i].Name, now, before[i], f.machines[2].Name)
+				t.Errorf("%s: got PID %s after %s, want a restart only on %s", f.machines[i].Name, now, before[i], f.machines[2].Name)
 			}
 		}
 	})
 	step(t, "status", func(t *testing.T) {
-		status := f.mustOps(t, 0, "status", "--stack", articleStack)
+		status := f.mustOps(t, 0, "status")
 		wantAll(t, status.stdout, "0.8.2.1", "3.4.6", "leader", "controller", "user-behavior-topic")
 	})
 
 	step(t, "console", f.wantConsole)
 	step(t, "unsupported command", func(t *testing.T) {
-		wantAll(t, f.mustOps(t, 1, "topic", "list", "--stack", articleStack).stderr, "this operation is not supported on Kafka 0.8.2.1", "/opt/weir/kafka/current/bin")
+		wantAll(t, f.mustOps(t, 1, "topic", "list").stderr, "this operation is not supported on Kafka 0.8.2.1", "/opt/weir/kafka/current/bin")
 	})
 }
 
 // wantConsole produces one record with the built-in client and one with Kafka's console producer, then reads
 // both back with each consumer. The records have keys because the topic is compacted.
 func (f articleCluster) wantConsole(t *testing.T) {
-	topic := []string{"user-behavior-topic.dead-letter", "--stack", articleStack}
+	topic := []string{"user-behavior-topic.dead-letter"}
 	tool := append(slices.Clone(topic), "--jvm")
 	for line, way := range map[string][]string{"by ops": topic, "by the tool": tool} {
 		cmd := f.command(t.Context(), append([]string{"console", "producer", "--key"}, way...)...)
@@ -133,13 +116,13 @@ func (f articleCluster) wantConfigFiles(t *testing.T) {
 				want = strings.Replace(want, "host.name="+f.machines[0].Address, "host.name="+m.Address, 1)
 			}
 			if got := on(t, m, "cat "+articleConfig+"/"+name+".properties"); got != want {
-				t.Errorf("%s.properties of %s is\n%s\nwant\n%s", name, m.Name, got, want)
+				t.Errorf("%s.properties on %s: got\n%s\nwant\n%s", name, m.Name, got, want)
 			}
 		}
 	}
 	for i, m := range f.machines {
 		if got, want := on(t, m, "cat "+famsHome+"/zk_data/myid"), fmt.Sprintln(i+1); got != want {
-			t.Errorf("myid of %s is %q, want %q", m.Name, got, want)
+			t.Errorf("myid on %s: got %q, want %q", m.Name, got, want)
 		}
 	}
 }
@@ -151,17 +134,8 @@ func (f articleCluster) wantUserAndDataDir(t *testing.T) {
 	for _, m := range f.machines {
 		got := on(t, m, `ps -C java -o user:32=,args= | sed -E 's/^([^ ]+) .* ([^ ]+) [^ ]+$/\1 \2/' | sort`)
 		if got != want {
-			t.Errorf("on %s there run\n%swant\n%s", m.Name, got, want)
+			t.Errorf("servers on %s: got\n%swant\n%s", m.Name, got, want)
 		}
 		wantAll(t, on(t, m, "ls "+famsHome+"/kafka-logs"), "user-behavior-topic-0", "user-behavior-topic-1", "user-behavior-topic-2")
 	}
-}
-
-// processes returns the brokers' PIDs.
-func (f articleCluster) processes(t *testing.T) (all []string) {
-	t.Helper()
-	for _, m := range f.machines {
-		all = append(all, strings.TrimSpace(on(t, m, "systemctl show --property=MainPID --value weir-kafka.service")))
-	}
-	return all
 }

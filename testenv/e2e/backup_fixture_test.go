@@ -13,48 +13,33 @@ import (
 	"time"
 
 	"github.com/IBM/sarama"
-
-	"weir/testenv"
 )
+
+// backupSlow extends the timeouts of the backup commands for a busy host.
+const backupSlow = "WEIR_SLOW=4"
 
 // backupCluster is a secured cluster whose user "app" may do anything with topics.
 type backupCluster struct {
 	project
-	stack, network string
-	brokers        int
-	version        string
+	network string
+	brokers int
+	version string
 }
 
 // backupTopics have three partitions each, of which the last stays empty. The second one is compacted.
 var backupTopics = []string{"orders", "orders.table"}
 
 func newBackupCluster(t *testing.T, stack, network string, brokers int) backupCluster {
-	sweep := func() {
-		if _, err := testenv.Sweep(cleanupContext(t), stack); err != nil {
-			t.Error(err)
-		}
-	}
-	sweep()
-	t.Cleanup(sweep)
-	return backupCluster{newTestProject(t), stack, network, brokers, "4.4.0"}
+	return backupCluster{newProject(t, stack).withContainers(t, "m", brokers).withEnv(backupSlow), network, brokers, "4.4.0"}
 }
 
-// up applies the cluster with more sections.
-func (c backupCluster) up(t *testing.T, sections string) string {
-	t.Helper()
-	c.declare(t, sections)
-	defer c.run(t, 0, "user credentials app")
-	return c.run(t, 0, "up --yes --no-verify")
-}
-
-// declare writes the stack file with more sections. Secrets can follow them, with an indentation of two spaces.
-func (c backupCluster) declare(t *testing.T, sections string) {
-	t.Helper()
+// stackFile returns the stack file with more sections. Secrets can follow them, with an indentation of two spaces.
+func (c backupCluster) stackFile(sections string) string {
 	text := "config:\n  weir:cluster:\n    machines:\n"
 	for i := 1; i <= c.brokers; i++ {
 		text += fmt.Sprintf("      - {name: m%d, address: %s.1%[1]d, container: true}\n", i, c.network)
 	}
-	text += fmt.Sprintf(`    containers: {subnet: %s.0/24}
+	return text + fmt.Sprintf(`    containers: {subnet: %s.0/24}
     kafka:
       mode: kraft
       version: %s
@@ -67,50 +52,18 @@ func (c backupCluster) declare(t *testing.T, sections string) {
     users: {app: {authentication: mtls, acls: [{allow: [All], topics: ["*"], groups: ["*"], transactionalIds: ["*"]}]}}
     %s
 `, c.network, c.version, quickJVM, sections)
-	if err := c.write(c.stack, text); err != nil {
-		t.Fatal(err)
-	}
-}
-
-func (c backupCluster) args(line string) []string {
-	return append(strings.Fields(line), "--stack", c.stack, "--slow", "4")
-}
-
-func (c backupCluster) run(t *testing.T, code int, line string) string {
-	t.Helper()
-	return c.mustOps(t, code, c.args(line)...).all()
-}
-
-// await repeats a command until it has the exit code, and its output contains text.
-func (c backupCluster) await(t *testing.T, code int, line, text string) {
-	t.Helper()
-	var last result
-	defer func() {
-		if t.Failed() {
-			t.Logf("ops %s exited with %d:\n%s", line, last.code, last.all())
-		}
-	}()
-	eventuallyWithin(t, 3*time.Minute, fmt.Sprintf("ops %s prints %q", line, text), func() bool {
-		var err error
-		last, err = c.ops(t.Context(), c.args(line)...)
-		return err == nil && last.code == code && strings.Contains(last.all(), text)
-	})
-}
-
-func (c backupCluster) machine(name string) testenv.Machine {
-	return testenv.Machine{Stack: c.stack, Name: name}
 }
 
 func (c backupCluster) createTopics(t *testing.T) {
-	c.run(t, 0, "topic create orders --partitions 3 --config retention.ms=86400000 --yes")
-	c.run(t, 0, "topic create orders.table --partitions 3 --config cleanup.policy=compact --config message.timestamp.type=LogAppendTime --config segment.ms=500 --config min.cleanable.dirty.ratio=0.01 --yes")
+	c.mustOps(t, 0, "topic", "create", "orders", "--partitions", "3", "--config", "retention.ms=86400000", "--yes")
+	c.mustOps(t, 0, "topic", "create", "orders.table", "--partitions", "3", "--config", "cleanup.policy=compact", "--config", "message.timestamp.type=LogAppendTime", "--config", "segment.ms=500", "--config", "min.cleanable.dirty.ratio=0.01", "--yes")
 }
 
 func (c backupCluster) client(t *testing.T, user string, change func(*sarama.Config)) sarama.Client {
 	t.Helper()
 	config := sarama.NewConfig()
 	config.Version, config.Metadata.AllowAutoTopicCreation, config.Metadata.Retry.Max = sarama.V3_6_0_0, false, 100
-	config.Net.TLS.Enable, config.Net.TLS.Config = true, userTLSConfig(t, c.ca(t, c.stack), user, time.Now())
+	config.Net.TLS.Enable, config.Net.TLS.Config = true, userTLSConfig(t, c.ca(t), user, time.Now())
 	config.Producer.Return.Successes, config.Producer.RequiredAcks, config.Producer.Partitioner = true, sarama.WaitForAll, sarama.NewManualPartitioner
 	change(config)
 	client, err := sarama.NewClient([]string{c.network + ".11:9094"}, config)
@@ -206,7 +159,7 @@ func (c backupCluster) snapshot(t *testing.T) backupState {
 	s.at = time.Now().UTC().Format(time.RFC3339Nano)
 	for _, topic := range backupTopics {
 		if s.remaining[topic] = c.remaining(t, topic); len(s.remaining[topic]) == 0 || len(s.remaining[topic]) >= len(s.records[topic]) {
-			t.Fatalf("%s: %d of %d records remain", topic, len(s.remaining[topic]), len(s.records[topic]))
+			t.Fatalf("%s: got %d of %d records unread, want some but not all", topic, len(s.remaining[topic]), len(s.records[topic]))
 		}
 	}
 	return s

@@ -151,7 +151,7 @@ func (l *ledgerTest) togglePause() {
 		pause := [][2]string{{signal + "STOP", signal + "CONT"}, {"systemctl stop $unit", start}, {signal + "KILL; systemctl stop $unit", start}}[l.IntN(3)]
 		script, l.resume = pause[0], pause[1]
 	}
-	on(l.t, l.cluster.machine("m1"), "unit=weir-job-backup-main; "+script)
+	on(l.t, l.cluster.machine(1), "unit=weir-job-backup-main; "+script)
 }
 
 func (l *ledgerTest) endPause() {
@@ -197,7 +197,7 @@ func (l *ledgerTest) settle() {
 }
 
 func (l *ledgerTest) download() (err error) {
-	text := on(l.t, l.cluster.machine("m1"), "tar -cC /srv/backup checkpoints topics 2>/dev/null | base64 -w0")
+	text := on(l.t, l.cluster.machine(1), "tar -cC /srv/backup checkpoints topics 2>/dev/null | base64 -w0")
 	files, objects := tar.NewReader(base64.NewDecoder(base64.StdEncoding, strings.NewReader(text))), map[string][]byte{}
 	for file, err := files.Next(); !errors.Is(err, io.EOF); file, err = files.Next() {
 		l.must(err)

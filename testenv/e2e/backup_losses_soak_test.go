@@ -25,7 +25,7 @@ func TestBackup_Losses_Soak(t *testing.T) {
 		return `backups: [{name: main, topics: ["kept-.*"], to: /srv/backup, interval: 2s, encryptionKeys: [` + strings.Join(keys, ", ") + "]}]" + secrets
 	}
 	c.up(t, backup(old))
-	m1 := c.machine("m1")
+	m1 := c.machine(1)
 	c.run(t, 0, "topic create other --partitions 1 --yes")
 	c.produce(t, "other", 1, 10)
 	c.remaining(t, "other")
@@ -97,7 +97,7 @@ func TestBackup_Losses_Soak(t *testing.T) {
 		const denial = "User:job-backup-main is Denied"
 		wantNone(t, c.run(t, 0, "logs --service kafka --since 1h"), denial)
 		if _, err := c.client(t, "job-backup-main", func(*sarama.Config) {}).Partitions("other"); err == nil {
-			t.Fatal("the service may describe a topic that it does not cover")
+			t.Fatal("got metadata for a topic outside the backup, want an authorization error")
 		}
 		c.await(t, 0, "logs --service kafka --since 1h", denial)
 	})
@@ -117,7 +117,7 @@ func TestBackup_Losses_Soak(t *testing.T) {
 		c.produce(t, "kept-expired", 201, 250)
 		c.awaitStored(t, "kept-expired", 150)
 		if n := len(c.records(t, "expired")); n != 200 {
-			t.Errorf("the restored topic has %d records, want 200", n)
+			t.Errorf("got %d restored records, want 200", n)
 		}
 	})
 }

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/IBM/sarama"
+
+	"weir/testenv"
 )
 
 // restoreOldRecords kills the leader during a restore of records that are so old that Kafka expires their producer immediately. The
@@ -25,7 +27,7 @@ func restoreOldRecords(t *testing.T, c backupCluster, timestampLimit string) {
 		t.Fatal(err)
 	}
 	// The address of machine mN ends with N.
-	machine := c.machine("m" + strings.TrimPrefix(leader.Addr(), c.network+".1")[:1])
+	machine := testenv.Machine{Stack: c.stack, Name: "m" + strings.TrimPrefix(leader.Addr(), c.network+".1")[:1]}
 	done := make(chan result, 1)
 	go func() {
 		r, _ := c.ops(t.Context(), c.args("backup restore main --topic ledger.old --rename ledger.old=old --yes")...) // the exit code shows a failure

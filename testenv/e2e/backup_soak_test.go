@@ -83,7 +83,7 @@ func TestBackup_Acceptance_Soak(t *testing.T) {
 	c.awaitCompaction(t)
 	stopS3 := exposeS3(t)
 	defer func() { stopS3() }()
-	m1 := c.machine("m1")
+	m1 := c.machine(1)
 	on(t, m1, "mkdir -p /srv/backup; mount -t tmpfs -o size=400m tmpfs /srv/backup")
 
 	step(t, "wrong credentials", func(t *testing.T) {
@@ -177,11 +177,11 @@ func killBackupsUnderLoad(t *testing.T, c backupCluster) {
 		if out, err := bulk.CombinedOutput(); err != nil {
 			t.Logf("kcat: %v\n%s", err, out) // it reports the killed broker
 		}
-		on(t, c.machine("m1"), `timeout 60 sh -c 'for unit in weir-job-backup-disk weir-job-backup-s3; do
+		on(t, c.machine(1), `timeout 60 sh -c 'for unit in weir-job-backup-disk weir-job-backup-s3; do
 until [ "$(systemctl show -P SubState $unit)" = running ]; do sleep 0.2; done; done'
 sleep `+fmt.Sprint(0.4*float64(i))+"; systemctl kill --signal KILL weir-job-backup-disk weir-job-backup-s3")
 		if i == 4 {
-			on(t, c.machine("m3"), "systemctl kill --signal KILL weir-kafka")
+			on(t, c.machine(3), "systemctl kill --signal KILL weir-kafka")
 		}
 	}
 	stop()

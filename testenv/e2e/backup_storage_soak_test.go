@@ -82,7 +82,7 @@ func deleteBackup(t *testing.T, s3 *minio.Client, bucket string) {
 			t.Fatalf("%s: %v", o.Key, err)
 		}
 		if bucket == "locked" && s3.RemoveObject(t.Context(), bucket, o.Key, minio.RemoveObjectOptions{VersionID: o.VersionID}) == nil {
-			t.Errorf("a locked version of %s was deleted", o.Key)
+			t.Errorf("deleting a locked version of %s: got no error, want one", o.Key)
 		}
 	}
 }
@@ -126,17 +126,17 @@ func TestBackup_Encryption_Soak(t *testing.T) {
 	up(next, next+", none")
 	t.Run("the previous key is not listed", func(t *testing.T) {
 		c.await(t, 10, "verify --only backup", "needs "+old)
-		wantNone(t, on(t, c.machine("m1"), "ls /etc/weir/job-backup-main"), old)
+		wantNone(t, on(t, c.machine(1), "ls /etc/weir/job-backup-main"), old)
 	})
 	wantNone(t, up(next+", "+old, next+", none"), "WEIR-BACKUP-KEY", "restarts weir-kafka")
 	write(2)
 
 	t.Run("no plaintext", func(t *testing.T) {
-		found := on(t, c.machine("m1"), "grep -rao -e first5-2 -e first10-2 /srv/main /srv/local; journalctl -u 'weir-job-*' | grep WEIR-BACKUP-KEY || true")
+		found := on(t, c.machine(1), "grep -rao -e first5-2 -e first10-2 /srv/main /srv/local; journalctl -u 'weir-job-*' | grep WEIR-BACKUP-KEY || true")
 		wantAll(t, found, "first5-2")
 		wantNone(t, found, "/srv/main", "first10-2", "WEIR-BACKUP-KEY")
 		if out, _ := exec.Command("grep", "-rlE", "WEIR-BACKUP-KEY-[0-9a-f]{64}", filepath.Join(c.dir, ".weir")).CombinedOutput(); len(out) > 0 {
-			t.Errorf("a key is readable in %s", out)
+			t.Errorf("got a readable key in %s, want none", out)
 		}
 	})
 	for _, name := range []string{"main", "local"} {
@@ -155,7 +155,7 @@ func TestBackup_Encryption_Soak(t *testing.T) {
 		}
 		r, err := c.ops(t.Context(), c.args("up --yes")...)
 		if wantAll(t, r.all(), "is not the encryption key with that id"); err != nil || r.code == 0 {
-			t.Errorf("got exit code %d, %v", r.code, err)
+			t.Errorf("got exit code %d and error %v, want a non-zero exit code", r.code, err)
 		}
 	})
 }

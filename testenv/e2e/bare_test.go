@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -114,7 +113,7 @@ func wantUnchanged(t *testing.T, m testenv.Machine, before string) {
 	if after == before {
 		return
 	}
-	t.Errorf("machine %s was changed:\n%s", m.Name, difference(before, after))
+	t.Errorf("%s: got these changes, want none:\n%s", m.Name, difference(before, after))
 }
 
 // difference returns the lines that appear in only one of before and after.
@@ -136,38 +135,23 @@ func difference(before, after string) string {
 	return b.String()
 }
 
-// secrets sets a stack's secrets with the pulumi CLI, as a user would.
-func (p project) secrets(t *testing.T, stack string, secrets map[string]string) {
-	t.Helper()
-	for key, value := range secrets {
-		p.pulumi(t, value, "config", "set", "--secret", "--stack", stack, "weir:"+key)
-	}
-}
-
-// pulumi runs the pulumi CLI with the environment variables that `ops stack env` prints.
-func (p project) pulumi(t *testing.T, input string, args ...string) string {
-	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "sh", append([]string{"-ec", `eval "$(bin/ops stack env)"; pulumi "$@"`, "sh"}, args...)...)
-	cmd.Dir, cmd.Stdin = p.dir, strings.NewReader(input)
-	// Keep the pulumi CLI from writing to the real home directory.
-	cmd.Env = append(p.environ(), "PULUMI_HOME="+filepath.Join(p.dir, ".weir", "pulumi"))
-	out, err := cmd.CombinedOutput()
-	if err != nil {
-		t.Fatalf("pulumi %s: %v\n%s", strings.Join(args, " "), err, out)
-	}
-	return string(out)
-}
-
 // tempMachine returns a bare machine that is deleted when the test ends, which is faster than uninstalling a
 // cluster from it.
 func tempMachine(t *testing.T, number int) testenv.Machine {
 	t.Helper()
+	cleanUpBareMachines(t, number)
+	return bareMachine(t, number)
+}
+
+// cleanUpBareMachines removes the numbered bare machines when the test ends.
+func cleanUpBareMachines(t *testing.T, numbers ...int) {
 	t.Cleanup(func() {
-		if err := testenv.Remove(cleanupContext(t), bareStack, fmt.Sprintf("bare-%d", number)); err != nil {
-			t.Error(err)
+		for _, number := range numbers {
+			if err := testenv.Remove(cleanupContext(t), bareStack, fmt.Sprintf("bare-%d", number)); err != nil {
+				t.Error(err)
+			}
 		}
 	})
-	return bareMachine(t, number)
 }
 
 // authorizeNewKey authorizes a new SSH key on the machines for the duration of the test, and returns the flags

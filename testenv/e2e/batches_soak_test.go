@@ -107,7 +107,7 @@ func (c batchesCluster) allowBatches(t *testing.T) {
 	c.declare(t, "maxConcurrentRestarts: 2")
 	c.run(t, 0, "up --yes --no-verify")
 	if after := c.pids(t); !slices.Equal(before, after) {
-		t.Errorf("declaring the limit changed the brokers' processes from %q to %q", before, after)
+		t.Errorf("after declaring the limit: got PIDs %q, want %q", after, before)
 	}
 	wantAll(t, c.run(t, 0, "roll --dry-run"), "1. k-1  (it shares partition weir-verify-0 with k-2)")
 	c.run(t, 0, "verify --only probe,groups")
@@ -135,9 +135,9 @@ func (c batchesCluster) wantBatches(t *testing.T, want ...string) {
 		got = append(got, strings.ReplaceAll(match[1], `"`, ""))
 	}
 	if got = slices.Compact(slices.Sorted(slices.Values(got))); !slices.Equal(got, want) {
-		t.Errorf("the run had the batches %q, want %q", got, want)
+		t.Errorf("got the batches %q, want %q", got, want)
 	}
-	c.wantReceipt(t, c.stack)
+	c.forStack(c.stack).wantReceipt(t)
 }
 
 // resumesUp kills ops up while the brokers of its first batch are starting.
@@ -153,10 +153,10 @@ func (c batchesCluster) resumesUp(t *testing.T) {
 	<-up.done
 	wantAll(t, up.output(), "restarts weir-kafka.service on k-1, k-2, then k-3, k-4")
 	wantAll(t, c.run(t, 0, "up --yes --no-verify"), "this run's receipt does not cover that run")
-	c.wantReceipt(t, c.stack)
+	c.forStack(c.stack).wantReceipt(t)
 	for i, pid := range c.pids(t) {
 		if restarted := pid != before[i]; restarted != (i < 4) {
-			t.Errorf("k-%d: restarted is %t", i+1, restarted)
+			t.Errorf("k-%d restarted: got %t, want %t", i+1, restarted, i < 4)
 		}
 	}
 	c.run(t, 0, "drift")

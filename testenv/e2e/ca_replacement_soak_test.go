@@ -21,13 +21,13 @@ import (
 // losable is a secured cluster on three machines that weir does not create, so that a lost one stays down.
 type losable struct {
 	securedCluster
-	stack, network string
-	booted         int
+	network string
+	booted  int
 }
 
 func newLosable(t *testing.T, p project, stack, network string) *losable {
 	t.Helper()
-	c := &losable{securedCluster: securedCluster{project: p}, stack: stack, network: network}
+	c := &losable{securedCluster: securedCluster{project: p.forStack(stack)}, network: network}
 	sweep := func() {
 		if _, err := testenv.Sweep(cleanupContext(t), stack); err != nil {
 			t.Error(err)
@@ -68,7 +68,7 @@ const restartTimeout = 3 * time.Minute
 // has the new stores and the other has the old ones. A new machine replaces the lost one in c.machines.
 func (c *losable) loseSecondToRestart(t *testing.T, cmd *exec.Cmd) (lost, replacement testenv.Machine) {
 	t.Helper()
-	before := c.processes(t)
+	before := c.mainPIDs(t, kafkaUnit)
 	var output bytes.Buffer
 	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = &output, &output, time.Second
 	if err := cmd.Start(); err != nil {
@@ -76,7 +76,7 @@ func (c *losable) loseSecondToRestart(t *testing.T, cmd *exec.Cmd) (lost, replac
 	}
 	var restarted []int
 	for deadline := time.Now().Add(2 * restartTimeout); len(restarted) < 2 && time.Now().Before(deadline); time.Sleep(time.Second) {
-		for i, pid := range c.processes(t) {
+		for i, pid := range c.mainPIDs(t, kafkaUnit) {
 			if pid != "0" && pid != before[i] && !slices.Contains(restarted, i) {
 				restarted = append(restarted, i)
 			}
@@ -145,7 +145,7 @@ func TestSoakCARotation_LostMachinesAreReplaced(t *testing.T) {
 	var client rotatingClient
 	renew := func(t *testing.T, bundle string) certificate.Pair {
 		t.Helper()
-		issued, err := c.project.ca(t, c.stack).IssueUser("shop", time.Now())
+		issued, err := c.ca(t).IssueUser("shop", time.Now())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -169,7 +169,7 @@ func TestSoakCARotation_LostMachinesAreReplaced(t *testing.T) {
 			}
 		}
 		if ops(t, "certificate") != bundle {
-			t.Error("the bundle for clients changed when step 1 was resumed")
+			t.Error("got another CA bundle after resuming step 1, want the same one")
 		}
 		wantAll(t, ops(t, "status"), "step 1 of 3", "is complete")
 	})
@@ -250,7 +250,7 @@ func TestSoakCARotation_KilledPulumiCLIThenRename(t *testing.T) {
 	s := inProject(t, stack, map[string]string{
 		"main.go": fmt.Sprintf(losableProgram, quickJVM, componentConfig), "Pulumi.yaml": project, "company.pem": company.Key + company.Certificate,
 	})
-	c := newLosable(t, s.p, stack, "172.30.17")
+	c := newLosable(t, s, stack, "172.30.17")
 	variables := map[string]string{"RESOURCE": "events", "AUTHORITY": "company.pem"}
 	pulumi := func(args string) string {
 		var addresses []string
@@ -265,38 +265,38 @@ func TestSoakCARotation_KilledPulumiCLIThenRename(t *testing.T) {
 	}
 	const up = "up --yes --skip-preview"
 	s.initModule(t)
-	s.must(t, 0, "pulumi stack init "+stack)
-	s.must(t, 0, pulumi(up))
+	s.shell(t, 0, "pulumi stack init "+stack)
+	s.shell(t, 0, pulumi(up))
 	load := s.loadFromOutputs(t)
 
 	step(t, "step 1", func(t *testing.T) {
 		delete(variables, "AUTHORITY")
-		c.loseSecondToRestart(t, s.command(t.Context(), pulumi(up)))
+		c.loseSecondToRestart(t, s.shellCommand(t.Context(), t, pulumi(up)))
 		bundle := c.wantBothCAs(t, company.Certificate)
-		s.must(t, 0, "pulumi cancel --yes")
-		t.Log(s.must(t, 0, pulumi(up)).stdout)
+		s.shell(t, 0, "pulumi cancel --yes")
+		t.Log(s.shell(t, 0, pulumi(up)).stdout)
 		if c.wantBothCAs(t, company.Certificate) != bundle {
-			t.Error("the repeated step created another CA")
+			t.Error("got another CA after repeating the step, want the same one")
 		}
-		wantAll(t, s.p.mustOps(t, 0, "status", "--stack", stack).stdout, "step 1 of 3", "is complete", "WEIR_CA_ROTATION=reissued")
+		wantAll(t, s.mustOps(t, 0, "status", "--stack", stack).stdout, "step 1 of 3", "is complete", "WEIR_CA_ROTATION=reissued")
 	})
-	running := c.processes(t)
+	running := c.mainPIDs(t, kafkaUnit)
 	step(t, "rename with an alias", func(t *testing.T) {
 		variables["RESOURCE"], variables["ALIAS"] = "orders", "events"
-		wantAll(t, s.must(t, pulumiFailed, pulumi("preview")).all(), "set the cluster's name to events-"+stack)
+		wantAll(t, s.shell(t, pulumiFailed, pulumi("preview")).all(), "set the cluster's name to events-"+stack)
 		variables["CLUSTER"] = "events-" + stack
-		s.must(t, 0, pulumi(up+" --expect-no-changes"))
+		s.shell(t, 0, pulumi(up+" --expect-no-changes"))
 	})
 	step(t, "rename without an alias", func(t *testing.T) {
 		variables["RESOURCE"], variables["ALIAS"] = "sales", ""
-		output := s.must(t, 0, pulumi(up)).stdout
+		output := s.shell(t, 0, pulumi(up)).stdout
 		t.Log(output)
 		wantAll(t, output, "resource sales/kafka now manages it")
 	})
-	if now := c.processes(t); !slices.Equal(now, running) {
-		t.Errorf("renaming changed the brokers' processes from %v to %v", running, now)
+	if now := c.mainPIDs(t, kafkaUnit); !slices.Equal(now, running) {
+		t.Errorf("after the rename: got PIDs %v, want %v", now, running)
 	}
 	load.brokers = c.at(9096)
 	load.finish(t)
-	s.p.mustOps(t, 0, "verify", "--exit-when-healthy", "--stack", stack)
+	s.mustOps(t, 0, "verify", "--exit-when-healthy", "--stack", stack)
 }

@@ -16,13 +16,13 @@ import (
 func testCARotation_ResumesAfterKill(t *testing.T) {
 	c, began := sharedProcedureCluster(t, securedLayout), time.Now()
 	issue := func() certificate.Pair {
-		issued, err := c.ca(t, procedureStack).IssueUser(procedureUser, time.Now())
+		issued, err := c.ca(t).IssueUser(procedureUser, time.Now())
 		if err != nil {
 			t.Fatal(err)
 		}
 		return issued
 	}
-	exportCAs := func() string { return c.mustOps(t, 0, "certificate", "--stack", procedureStack).stdout }
+	exportCAs := func() string { return c.mustOps(t, 0, "certificate").stdout }
 	oldCA, oldCertificate := exportCAs(), issue()
 	var client rotatingClient
 	client.use(t, oldCA, oldCertificate)
@@ -30,23 +30,23 @@ func testCARotation_ResumesAfterKill(t *testing.T) {
 	config.Net.TLS.Enable, config.Net.TLS.Config = true, client.config()
 	load := startLoadAs(t, "rotated", c.addresses(3, kafka.DefaultTLSPort), config)
 
-	wantAll(t, c.run(t, "certificate", "--rotate-ca", "--yes"), "step 1 of 3", "--reissue")
+	wantAll(t, c.mustOps(t, 0, "certificate", "--rotate-ca", "--yes").all(), "step 1 of 3", "--reissue")
 	c.wantConnects(t, "a client with only the old CA", client.config(), true)
-	wantAll(t, c.expect(t, 2, "certificate", "--drop-old-ca", "--yes"), "not the next step")
-	wantAll(t, c.expect(t, 2, "certificate", "--reissue"), "confirmation is required: after this step")
+	wantAll(t, c.mustOps(t, 2, "certificate", "--drop-old-ca", "--yes").all(), "not the next step")
+	wantAll(t, c.mustOps(t, 2, "certificate", "--reissue").all(), "confirmation is required: after this step")
 	bundle := exportCAs()
 	client.use(t, bundle, oldCertificate)
 
 	c.killAfterFirstRestart(t, "certificate", "--reissue", "--yes")
-	wantAll(t, c.expect(t, 2, "certificate", "--drop-old-ca", "--yes"), "step 2 of 3", "is incomplete")
-	c.run(t, "up", "--no-verify")
-	wantAll(t, c.run(t, "status"), "step 2 of 3", "is complete", "remaining steps:\n  1. drop the old CA\n", "--drop-old-ca")
+	wantAll(t, c.mustOps(t, 2, "certificate", "--drop-old-ca", "--yes").all(), "step 2 of 3", "is incomplete")
+	c.mustOps(t, 0, "up", "--no-verify")
+	wantAll(t, c.mustOps(t, 0, "status").all(), "step 2 of 3", "is complete", "remaining steps:\n  1. drop the old CA\n", "--drop-old-ca")
 	c.wantConnects(t, "a client with the old certificate", client.config(), true)
 	c.wantConnects(t, "a client with only the old CA", clientTLSConfig(t, certificate.Pair{Certificate: oldCA}, oldCertificate), false)
 	newCertificate := issue()
 	client.use(t, bundle, newCertificate)
 
-	wantNone(t, c.mustOps(t, 0, "certificate", "--drop-old-ca", "--yes", "--stack", procedureStack).stdout, "of 3 (")
+	wantNone(t, c.mustOps(t, 0, "certificate", "--drop-old-ca", "--yes").stdout, "of 3 (")
 	final := exportCAs()
 	if cas := certificate.Bundle(final).CAs(); len(cas) != 1 || cas[0] == oldCA {
 		t.Errorf("got the bundle\n%s\nwant only the new CA", final)
@@ -58,7 +58,7 @@ func testCARotation_ResumesAfterKill(t *testing.T) {
 	for _, m := range c.nodes().machines {
 		script := fmt.Sprintf("journalctl -u %s --since=@%d -o cat | grep 'Connection to node.*failed authentication' | head -3", kafka.Unit, began.Unix())
 		if failed := on(t, m, script); strings.TrimSpace(failed) != "" {
-			t.Errorf("the node on %s was rejected by another one:\n%s", m.Name, failed)
+			t.Errorf("%s: got rejected connections between nodes, want none:\n%s", m.Name, failed)
 		}
 	}
 	c.wantSettled(t)

@@ -4,8 +4,6 @@ import (
 	"bufio"
 	"io"
 	"net/http"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -13,79 +11,62 @@ import (
 
 // The server accepts nothing from this host. A second machine stands in for its public address, and relays only SSH.
 func testCloudVM_BehindNAT(t *testing.T) {
-	p, server, relay := newTestProject(t), tempMachine(t, 47), tempMachine(t, 48)
+	p, server, relay := newProject(t, bareStack+"-nat"), tempMachine(t, 47), tempMachine(t, 48)
 	on(t, relay, "systemctl stop ssh\nsystemd-run --unit=relay --socket-property=ListenStream=22 /lib/systemd/systemd-socket-proxyd "+server.Address+":22")
 	on(t, server, "iptables -w -A INPUT -p tcp --syn -s "+bareAddress(t, 1)+" -j DROP")
-	stack := bareStack + "-nat"
-	file := filepath.Join(p.dir, "Pulumi."+stack+".yaml")
-	ops := func(t *testing.T, code int, args ...string) string {
-		t.Helper()
-		output := p.mustOps(t, code, append(args, "--stack", stack)...).all()
-		t.Log(output)
-		return output
-	}
 
-	ops(t, 0, "init", "-m", "vm=root@"+relay.Address, "-i", server.PrivateKeyFile, "--known-hosts", newFile(t, "known_hosts", relay.Address+" "+server.HostKey+"\n"))
-	text, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	written := rewritten(t, string(text), "diskReserve: 1g", "heap: 384m\n      jvmOptions: "+quickJVM+"\n      bind: 0.0.0.0")
-	write := func(t *testing.T, text string) {
-		if err := p.write(stack, text); err != nil {
-			t.Fatal(err)
-		}
-	}
+	p.mustOps(t, 0, "init", "-m", "vm=root@"+relay.Address, "-i", server.PrivateKeyFile, "--known-hosts", newFile(t, "known_hosts", relay.Address+" "+server.HostKey+"\n"))
+	written := rewritten(t, p.file(t), "diskReserve: 1g", "heap: 384m\n      jvmOptions: "+quickJVM+"\n      bind: 0.0.0.0")
 	edit := func(t *testing.T, pairs ...string) {
-		t.Cleanup(func() { write(t, written) })
-		write(t, rewritten(t, written, pairs...))
+		t.Cleanup(func() { p.setFile(t, written) })
+		p.setFile(t, rewritten(t, written, pairs...))
 	}
 
 	step(t, "preflight suggests the addresses that init wrote", func(t *testing.T) {
 		edit(t, "address: "+server.Address+", sshAddress: ", "address: ", "      bind: 0.0.0.0\n", "")
-		wantAll(t, ops(t, 10, "preflight"), "set address: "+server.Address+", with sshAddress: "+relay.Address)
+		wantAll(t, p.mustOps(t, 10, "preflight").all(), "set address: "+server.Address+", with sshAddress: "+relay.Address)
 	})
 	step(t, "kafka.bind does not hide a foreign address from monitoring", func(t *testing.T) {
 		edit(t, "address: "+server.Address+", sshAddress: ", "address: ")
-		wantAll(t, ops(t, 10, "preflight"), "with sshAddress: "+relay.Address)
+		wantAll(t, p.mustOps(t, 10, "preflight").all(), "with sshAddress: "+relay.Address)
 	})
 	step(t, "preflight reports an old systemd", func(t *testing.T) {
 		undo(t, server, "mv /lib/systemd/systemd.real /lib/systemd/systemd")
 		on(t, server, `cd /lib/systemd; mv systemd systemd.real
 printf '#!/bin/sh\n/lib/systemd/systemd.real "$@" | /bin/grep -v ^LoadCredential=\n' >systemd; chmod 0755 systemd`)
-		wantAll(t, ops(t, 10, "preflight"), "systemd does not support LoadCredential, which is required by job-exporter")
+		wantAll(t, p.mustOps(t, 10, "preflight").all(), "systemd does not support LoadCredential, which is required by job-exporter")
 	})
 	step(t, "preflight reports a blocked metrics port", func(t *testing.T) {
 		undo(t, server, "iptables -w -D INPUT -p tcp --dport 9390 -j DROP")
 		on(t, server, "iptables -w -A INPUT -p tcp --dport 9390 -j DROP")
-		output := ops(t, 0, "preflight")
+		output := p.mustOps(t, 0, "preflight").all()
 		wantAll(t, output, "no response from "+server.Address+":9390")
 		wantNone(t, output, "systemd ignores", "sshd refuses")
 	})
 	step(t, "kafka.bind opens only Kafka's ports", func(t *testing.T) {
-		wantAll(t, ops(t, 0, "up", "--yes"), "is healthy", "ops open --stack "+stack+" monitoring")
+		wantAll(t, p.mustOps(t, 0, "up", "--yes").all(), "is healthy", "ops open --stack "+p.stack+" monitoring")
 		listening := strings.ReplaceAll(on(t, server, "ss -Hltn"), "]", "") // the JVM has an IPv4-mapped address
 		for _, port := range []string{"9090", "9390", "9391", "9393"} {
 			wantAll(t, listening, server.Address+":"+port)
 		}
 		wantNone(t, listening, server.Address+":9096")
 		edit(t, "bind: address, ", "")
-		wantAll(t, ops(t, 0, "preview"), "kafka.bind also opens the monitoring ports")
+		wantAll(t, p.mustOps(t, 0, "preview").all(), "kafka.bind also opens the monitoring ports")
 	})
 	step(t, "open reaches the dashboard", func(t *testing.T) {
-		url := p.open(t, "--stack", stack)
-		wantAll(t, fetchPage(t, url), "Kafka cluster "+stack)
+		url := p.open(t)
+		wantAll(t, fetchPage(t, url), "Kafka cluster "+p.stack)
 		wantAll(t, fetchPage(t, strings.Replace(url, "consoles/weir.html", "api/v1/query?query=up", 1)), `"status":"success"`)
 	})
 	step(t, "preflight and doctor report disabled forwarding", func(t *testing.T) {
 		on(t, server, "echo 'DisableForwarding yes' >/etc/ssh/sshd_config.d/hardened.conf; systemctl restart ssh")
 		for _, command := range []string{"preflight", "doctor"} {
-			output := ops(t, 10, command)
+			output := p.mustOps(t, 10, command).all()
 			wantAll(t, output, "sshd refuses the tunnel", "DisableForwarding no", "AllowTcpForwarding local")
 			wantNone(t, output, "--slow", "open failed", "ops logs")
 		}
 		on(t, server, `printf 'Match User root\n  DisableForwarding no\n  AllowTcpForwarding local\n' >>/etc/ssh/sshd_config; systemctl restart ssh`)
-		ops(t, 0, "doctor")
+		p.mustOps(t, 0, "doctor")
 	})
 }
 

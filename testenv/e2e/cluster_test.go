@@ -9,8 +9,8 @@ import (
 
 func testUp_SecondRunChangesNothing(t *testing.T) {
 	p := cluster(t)
-	p.mustOps(t, 0, "verify", "--stack", stackName, "--slow", busyHost)
-	r := p.mustOps(t, 0, "up", "--stack", stackName, "--no-verify")
+	p.mustOps(t, 0, "verify", "--slow", busyHost)
+	r := p.mustOps(t, 0, "up", "--no-verify")
 	wantAll(t, r.stdout, "no changes, checked in", "popular pages       "+pageAddress+"\n")
 	// With -Xshare:on, Java fails if the class data sharing archive does not match. The machines share the
 	// cache directory, so only one of them builds the archive, after up returns.
@@ -41,7 +41,7 @@ type report struct {
 func testStoppedBroker_ReportedByVerifyAndStartedByUp(t *testing.T) {
 	p := cluster(t)
 	inside(t, "weir-2", "systemctl", "stop", "weir-kafka.service")
-	r := p.mustOps(t, 10, "verify", "--stack", stackName, "-o", "json")
+	r := p.mustOps(t, 10, "verify", "-o", "json")
 	var got report
 	if err := json.Unmarshal([]byte(r.stdout), &got); err != nil {
 		t.Fatalf("verify -o json: %v\n%s", err, r.stdout)
@@ -55,11 +55,11 @@ func testStoppedBroker_ReportedByVerifyAndStartedByUp(t *testing.T) {
 		}
 	}
 	if got.Healthy || !named {
-		t.Errorf("want the check machines to name weir-2 and weir-kafka.service, what is expected and what to type; got\n%s", r.stdout)
+		t.Errorf("got this report, want a finding of the check machines for weir-kafka.service on weir-2, with expected and next:\n%s", r.stdout)
 	}
-	r = p.mustOps(t, 0, "up", "--stack", stackName)
+	r = p.mustOps(t, 0, "up")
 	if strings.Contains(r.stdout, "no changes, checked in") {
-		t.Errorf("up healed nothing:\n%s", r.all())
+		t.Errorf("got no changes, want ops up to start the broker:\n%s", r.all())
 	}
 }
 
@@ -68,14 +68,14 @@ func testManualChange_ShownByPreviewAndRevertedByUp(t *testing.T) {
 	const file = "/etc/weir/kafka/server.properties"
 	pid := mainPID(t, "weir-1", "weir-kafka.service")
 	inside(t, "weir-3", "sh", "-c", "echo log.retention.hours=1 >>"+file)
-	r := p.mustOps(t, 0, "preview", "--stack", stackName)
+	r := p.mustOps(t, 0, "preview")
 	wantAll(t, r.stdout, "weir-3", file, "log.retention.hours=1")
-	p.mustOps(t, 0, "up", "--stack", stackName)
+	p.mustOps(t, 0, "up")
 	if out := inside(t, "weir-3", "cat", file); strings.Contains(out, "log.retention.hours=1\n") {
-		t.Errorf("the line added by hand is still there:\n%s", out)
+		t.Errorf("got this file, want the manual change reverted:\n%s", out)
 	}
 	if now := mainPID(t, "weir-1", "weir-kafka.service"); now != pid {
-		t.Errorf("the broker of weir-1 was restarted (pid %s, now %s), though only weir-3 differed", pid, now)
+		t.Errorf("broker on weir-1: got PID %s, want %s, because only weir-3 changed", now, pid)
 	}
 }
 
@@ -111,7 +111,7 @@ func testCalculator_CountsExactlyOnceAcrossKills(t *testing.T) {
 			return strings.TrimSpace(inside(t, "weir-2", "sh", "-c", "systemctl is-active weir-job-popularity.service || true")) == "active"
 		})
 	}
-	p.mustOps(t, 0, "verify", "--stack", stackName, "--only", "jobs")
+	p.mustOps(t, 0, "verify", "--only", "jobs")
 }
 
 func testStatus_ReportsLeadersAndServices(t *testing.T) {
@@ -119,12 +119,12 @@ func testStatus_ReportsLeadersAndServices(t *testing.T) {
 	var r result
 	eventually(t, "the calculator, which was killed five times, counts as running", func() bool {
 		var err error
-		r, err = p.ops(t.Context(), "status", "--stack", stackName)
+		r, err = p.ops(t.Context(), "status")
 		return err == nil && r.code == 0
 	})
 	wantAll(t, r.stdout, "leader", "controller", "user-behavior-topic", "weir-job-producer.service", "3.9.2")
-	r = p.mustOps(t, 0, "status", "--stack", stackName, "-o", "json")
+	r = p.mustOps(t, 0, "status", "-o", "json")
 	if !json.Valid([]byte(r.stdout)) {
-		t.Errorf("status -o json is not JSON:\n%s", r.stdout)
+		t.Errorf("got this output, want JSON:\n%s", r.stdout)
 	}
 }

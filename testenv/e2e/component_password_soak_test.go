@@ -33,7 +33,7 @@ func TestComponent_RotatesPassword_Soak(t *testing.T) {
 		return err
 	}
 	env := map[string]string{}
-	for line := range strings.Lines(s.run(t, 0, "env").stdout) {
+	for line := range strings.Lines(s.mustOps(t, 0, "env").stdout) {
 		if name, value, _ := strings.Cut(strings.TrimPrefix(line, "export "), "="); strings.HasPrefix(name, "PULUMI_") {
 			env[name] = strings.Trim(value, "'\n")
 		}
@@ -42,7 +42,7 @@ func TestComponent_RotatesPassword_Soak(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	stack, err := auto.UpsertStackInlineSource(t.Context(), s.name, "weir", program, auto.WorkDir(s.dir), auto.Pulumi(cli), auto.EnvVars(env))
+	stack, err := auto.UpsertStackInlineSource(t.Context(), s.stack, "weir", program, auto.WorkDir(s.dir), auto.Pulumi(cli), auto.EnvVars(env))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,20 +55,20 @@ func TestComponent_RotatesPassword_Soak(t *testing.T) {
 		return res.StdOut
 	}
 	wantAll(t, up("the-first-password"), "instanceId is not set for "+m.Name)
-	first := s.login(t, s.name, "shop")
+	first := s.login(t, "shop")
 	up("the-second-password")
-	second := s.login(t, s.name, "shop")
-	wantAll(t, s.run(t, 0, "user", "password", "shop", "--revoke-old", "--yes").stdout, "revoked the old password")
-	wantAll(t, s.run(t, 0, "verify", "--only", "access").stdout, "1 password tested")
+	second := s.login(t, "shop")
+	wantAll(t, s.mustOps(t, 0, "user", "password", "shop", "--revoke-old", "--yes").stdout, "revoked the old password")
+	wantAll(t, s.mustOps(t, 0, "verify", "--only", "access").stdout, "1 password tested")
 	up("the-third-password")
-	third := s.login(t, s.name, "shop")
+	third := s.login(t, "shop")
 	for _, c := range []struct {
 		login    adminapi.Login
 		password string
 		want     error
 	}{{first, "the-first-password", adminapi.ErrWrongPassword}, {second, "the-second-password", nil}, {third, "the-third-password", nil}} {
 		if c.login.Password != c.password {
-			t.Errorf("ops user credentials exported the password %q, want %q", c.login.Password, c.password)
+			t.Errorf("exported password: got %q, want %q", c.login.Password, c.password)
 		}
 		if err := authenticateAll(t.Context(), c.login, []string{m.Address + ":9096"}); !errors.Is(err, c.want) {
 			t.Errorf("authenticating with %s: got %v, want %v", c.password, err, c.want)

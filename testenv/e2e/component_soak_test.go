@@ -38,40 +38,40 @@ func TestComponent_YAMLExample_Soak(t *testing.T) {
 	}
 	ops := func(t *testing.T, code int, args ...string) string {
 		t.Helper()
-		return s.p.mustOps(t, code, append(args, "--stack", stack)...).all()
+		return s.mustOps(t, code, append(args, "--stack", stack)...).all()
 	}
 	step(t, "first preview and up", func(t *testing.T) {
-		s.must(t, 0, "pulumi stack init "+stack)
-		up := s.must(t, 0, "pulumi up --yes").stdout
+		s.shell(t, 0, "pulumi stack init "+stack)
+		up := s.shell(t, 0, "pulumi up --yes").stdout
 		wantAll(t, up, "15 to create", "15 created", "kafka-3: pinned the unverified host key ssh-ed25519 SHA256:")
 		wantNone(t, up, "weir.invalid")
 		wantAll(t, ops(t, 0, "verify", "--exit-when-healthy"), "is healthy")
-		s.must(t, 0, "pulumi up --yes --skip-preview --expect-no-changes")
-		wantAll(t, s.must(t, pulumiFailed, "pulumi destroy --preview-only").all(), "protected")
-		s.must(t, 0, "pulumi state unprotect --all --yes")
+		s.shell(t, 0, "pulumi up --yes --skip-preview --expect-no-changes")
+		wantAll(t, s.shell(t, pulumiFailed, "pulumi destroy --preview-only").all(), "protected")
+		s.shell(t, 0, "pulumi state unprotect --all --yes")
 		edit(t, "    options: {protect: true}\n", "")
 	})
 	l := s.loadFromOutputs(t)
 	step(t, "an update without a preview also refuses two replacements", func(t *testing.T) {
 		edit(t, "${vm1.instanceId}", "other-1", "${vm2.instanceId}", "other-2")
-		wantAll(t, s.must(t, pulumiFailed, "pulumi up --yes --skip-preview").all(), "cannot replace machines kafka-1, kafka-2 together")
+		wantAll(t, s.shell(t, pulumiFailed, "pulumi up --yes --skip-preview").all(), "cannot replace machines kafka-1, kafka-2 together")
 		edit(t, "other-1", "${vm1.instanceId}", "other-2", "${vm2.instanceId}")
 	})
 	step(t, "a machine with the only replica is not replaced", func(t *testing.T) {
 		ops(t, 0, "topic", "create", "single", "--partitions", "3", "--replication-factor", "1", "--yes")
 		edit(t, "vm3", "vm5", "172.30.131.13", "172.30.131.15")
-		wantAll(t, s.must(t, pulumiFailed, "pulumi preview").all(), "cannot replace machine kafka-3", "broker 2 has the only in-sync replica of single-")
+		wantAll(t, s.shell(t, pulumiFailed, "pulumi preview").all(), "cannot replace machine kafka-3", "broker 2 has the only in-sync replica of single-")
 		ops(t, 0, "topic", "delete", "single", "--yes")
 	})
 	step(t, "a running machine is replaced under load", func(t *testing.T) {
-		wantAll(t, s.must(t, 0, "pulumi up --yes").stdout, "kafka-3: removing kafka from the replaced machine at 172.30.132.13", "kafka-3: pinned", "1 deleted")
+		wantAll(t, s.shell(t, 0, "pulumi up --yes").stdout, "kafka-3: removing kafka from the replaced machine at 172.30.132.13", "kafka-3: pinned", "1 deleted")
 		wantAll(t, on(t, testenv.Machine{Stack: stack, Name: "vm5"}, "cat /etc/weir/kafka/server.properties"), "\nnode.id=2\n")
 		l.logPause(t)
 		l.finish(t)
 	})
 	step(t, "ops selects one of two clusters", func(t *testing.T) {
 		edit(t, "outputs:", secondCluster, "      users:\n", "      users:\n        partner: {authentication: mtls, read: [orders]}\n")
-		s.must(t, 0, "pulumi up --yes")
+		s.shell(t, 0, "pulumi up --yes")
 		wantAll(t, ops(t, 1, "status"), "several clusters: audit, events", "--cluster")
 		wantAll(t, ops(t, 0, "status", "--cluster", "audit"), "172.30.132.14")
 		wantAll(t, ops(t, 0, "topic", "list", "--cluster", "audit-"+stack), "trail")
@@ -82,11 +82,11 @@ func TestComponent_YAMLExample_Soak(t *testing.T) {
 		for _, cluster := range []string{"audit", "events"} {
 			wantAll(t, ops(t, 0, "verify", "--exit-when-healthy", "--cluster", cluster), "cluster "+cluster+"-"+stack+" is healthy")
 		}
-		wantNone(t, s.must(t, 0, "pulumi stack export").stdout, "PRIVATE KEY")
+		wantNone(t, s.shell(t, 0, "pulumi stack export").stdout, "PRIVATE KEY")
 	})
 	step(t, "one cluster is removed from the program", func(t *testing.T) {
 		edit(t, secondCluster, "outputs:")
-		wantMachinesDeletedLast(t, s.must(t, 0, "pulumi up --yes --skip-preview").stdout)
+		wantMachinesDeletedLast(t, s.shell(t, 0, "pulumi up --yes --skip-preview").stdout)
 		wantAll(t, ops(t, 0, "status"), "172.30.132.15")
 	})
 	step(t, "destroy", s.wantDestroyed)
@@ -107,12 +107,12 @@ func TestComponent_ReplacesQuorumMember_Soak(t *testing.T) {
       jobs: [{name: producer, kind: producer, machine: kafka-3, topic: clicks}]
 `
 			s := withYAMLHost(t, inProject(t, stack, map[string]string{"Pulumi.yaml": program}))
-			s.must(t, 0, "pulumi stack init "+stack+" && pulumi up --yes")
+			s.shell(t, 0, "pulumi stack init "+stack+" && pulumi up --yes")
 			l := startLoad(t, "orders", []string{"172.30.133.11:9092", "172.30.133.12:9092", "172.30.133.13:9092"})
 			s.save(t, "Pulumi.yaml", rewritten(t, program, "vm3", "vm5", "172.30.133.13", "172.30.133.15"))
-			wantAll(t, s.must(t, 0, "pulumi up --yes").stdout, "removing "+c.stopped+" from the replaced machine", "removing job-producer from the replaced machine")
+			wantAll(t, s.shell(t, 0, "pulumi up --yes").stdout, "removing "+c.stopped+" from the replaced machine", "removing job-producer from the replaced machine")
 			l.finish(t)
-			wantAll(t, s.p.mustOps(t, 0, "status", "--stack", stack).stdout, "172.30.133.15")
+			wantAll(t, s.mustOps(t, 0, "status", "--stack", stack).stdout, "172.30.133.15")
 		})
 	}
 }

@@ -36,7 +36,7 @@ func componentExample(t *testing.T, language string) string {
 		_, text, _ = strings.Cut(string(source), "\n") // without the comment
 	}
 	if n := strings.Count(text, "\n"); n > maxExampleLines {
-		t.Errorf("the %s example has %d lines, want at most %d", language, n, maxExampleLines)
+		t.Errorf("the %s example: got %d lines, want at most %d", language, n, maxExampleLines)
 	}
 	return text
 }
@@ -46,7 +46,7 @@ func rewritten(t *testing.T, program string, pairs ...string) string {
 	t.Helper()
 	for i := 0; i < len(pairs); i += 2 {
 		if !strings.Contains(program, pairs[i]) {
-			t.Fatalf("the program does not contain %q:\n%s", pairs[i], program)
+			t.Fatalf("got this text, want it to contain %q:\n%s", pairs[i], program)
 		}
 		program = strings.ReplaceAll(program, pairs[i], pairs[i+1])
 	}
@@ -54,30 +54,30 @@ func rewritten(t *testing.T, program string, pairs ...string) string {
 }
 
 // initModule makes the project a Go module that uses the checkout.
-func (s shell) initModule(t *testing.T) {
+func (s project) initModule(t *testing.T) {
 	t.Helper()
 	// With weir's replacement for Bubble Tea, the Pulumi SDK comes from the build cache.
-	s.must(t, 0, fmt.Sprintf("go mod init shop && go mod edit -require weir@v0.0.0 -replace weir=%s -replace github.com/charmbracelet/bubbletea=%[1]s/infra/bubbletea && go mod tidy", repositoryOf(t)))
+	s.shell(t, 0, fmt.Sprintf("go mod init shop && go mod edit -require weir@v0.0.0 -replace weir=%s -replace github.com/charmbracelet/bubbletea=%[1]s/infra/bubbletea && go mod tidy", repositoryOf(t)))
 }
 
 // loadFromOutputs starts producing to the topic orders with nothing but the stack's outputs.
-func (s shell) loadFromOutputs(t *testing.T) *load {
+func (s project) loadFromOutputs(t *testing.T) *load {
 	t.Helper()
 	config := loadConfig()
-	brokers, shop := s.login(t)
+	brokers, shop := s.outputLogin(t)
 	if err := shop.Apply(config); err != nil {
 		t.Fatal(err)
 	}
-	wantNone(t, s.must(t, 0, "pulumi stack export").stdout, shop.Password, "PRIVATE KEY")
+	wantNone(t, s.shell(t, 0, "pulumi stack export").stdout, shop.Password, "PRIVATE KEY")
 	return startLoadOn(t, "orders", brokers, config)
 }
 
 // wantDestroyed destroys a stack with one cluster, and checks that nothing is left.
-func (s shell) wantDestroyed(t *testing.T) {
+func (s project) wantDestroyed(t *testing.T) {
 	t.Helper()
-	wantMachinesDeletedLast(t, s.must(t, 0, "pulumi destroy --yes --skip-preview").stdout)
-	if left, err := testenv.Sweep(t.Context(), s.stack); err != nil || len(left) > 0 {
-		t.Errorf("pulumi destroy left %v, error %v", left, err)
+	wantMachinesDeletedLast(t, s.shell(t, 0, "pulumi destroy --yes --skip-preview").stdout)
+	if left := removeContainers(t, s.stack); len(left) > 0 {
+		t.Errorf("after pulumi destroy: got %v, want no containers or networks", left)
 	}
 }
 
@@ -91,13 +91,13 @@ func wantMachinesDeletedLast(t *testing.T, output string) {
 		case strings.Contains(line, "weir:index:Machine"):
 			machineDeleted = true
 		case machineDeleted:
-			t.Errorf("a machine was deleted before this step: %s", line)
+			t.Errorf("got the deletion of a machine before %q, want machines deleted last", line)
 		case strings.Contains(line, "weir:index:Host"):
 			hosts++
 		}
 	}
 	if !machineDeleted || hosts == 0 {
-		t.Errorf("want the deletion of hosts and machines, got:\n%s", output)
+		t.Errorf("got this output, want the deletion of hosts and machines:\n%s", output)
 	}
 }
 
@@ -121,32 +121,31 @@ func testComponent_GoExampleSurvivesReplacedMachine(t *testing.T) {
 	}
 	step(t, "first preview and up", func(t *testing.T) {
 		s.initModule(t)
-		s.must(t, 0, "pulumi stack init "+stack)
-		preview := s.must(t, 0, "pulumi preview --diff").stdout
+		s.shell(t, 0, "pulumi stack init "+stack)
+		preview := s.shell(t, 0, "pulumi preview --diff").stdout
 		wantAll(t, preview, "events/kafka-3", "events/kafka]", "events/orders", "events/shop", "15 to create")
 		wantNone(t, preview, "weir.invalid")
-		s.must(t, 0, "pulumi up --yes --skip-preview")
+		s.shell(t, 0, "pulumi up --yes --skip-preview")
 	})
 	l := s.loadFromOutputs(t)
 	step(t, "replacing all machines is refused", func(t *testing.T) {
-		s.must(t, 0, "pulumi state unprotect --all --yes")
-		refused := s.must(t, pulumiFailed, "REPLACE=1 pulumi preview"+replace("kafka-1", "kafka-2", "kafka-3"))
+		s.shell(t, 0, "pulumi state unprotect --all --yes")
+		refused := s.shell(t, pulumiFailed, "REPLACE=1 pulumi preview"+replace("kafka-1", "kafka-2", "kafka-3"))
 		wantAll(t, refused.all(), "cannot replace machines kafka-1, kafka-2, kafka-3 together")
 	})
 	step(t, "one machine is replaced under load", func(t *testing.T) {
 		third := testenv.Machine{Stack: stack, Name: "kafka-3"}
 		on(t, third, "touch /root/old")
-		s.must(t, 0, "REPLACE=1 pulumi up --yes"+replace("kafka-3"))
+		s.shell(t, 0, "REPLACE=1 pulumi up --yes"+replace("kafka-3"))
 		wantAll(t, on(t, third, "test ! -e /root/old && cat /etc/weir/kafka/server.properties"), "\nnode.id=2\n")
 		l.finish(t)
 	})
 	step(t, "ops works", func(t *testing.T) {
-		verified := s.p.mustOps(t, 0, "verify", "--exit-when-healthy", "--stack", stack).stdout
-		t.Log(verified)
+		verified := s.mustOps(t, 0, "verify", "--exit-when-healthy").stdout
 		wantAll(t, verified, "cluster events-"+stack+" is healthy")
-		s.p.mustOps(t, 0, "user", "credentials", "shop", "--stack", stack)
-		wantAll(t, s.p.mustOps(t, 2, "up", "--stack", stack).stderr, "cluster events is declared by a Pulumi program")
-		wantAll(t, s.p.mustOps(t, 1, "down", "--yes", "--stack", stack).stderr, "no changes were made")
+		s.mustOps(t, 0, "user", "credentials", "shop")
+		wantAll(t, s.mustOps(t, 2, "up").stderr, "cluster events is declared by a Pulumi program")
+		wantAll(t, s.mustOps(t, 1, "down", "--yes").stderr, "no changes were made")
 	})
 	step(t, "destroy", s.wantDestroyed)
 }

@@ -50,18 +50,16 @@ func testUp_ReportsAllConfigErrorsBeforeConnecting(t *testing.T) {
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			p := newTestProject(t)
+			p := newProject(t, "refused")
 			if err := os.RemoveAll(filepath.Join(p.dir, ".weir")); err != nil {
 				t.Fatal(err)
 			}
-			if err := p.write("refused", "config:\n  weir:cluster:"+c.config+"\n"); err != nil {
-				t.Fatal(err)
-			}
-			r := p.mustOps(t, 2, "up", "--stack", "refused")
+			p.setFile(t, "config:\n  weir:cluster:"+c.config+"\n")
+			r := p.mustOps(t, 2, "up")
 			wantAll(t, r.stderr, append(c.want, "Pulumi.refused.yaml")...)
 			wantCleanOutput(t, r, map[string]string{"sudoPassword": "in-plain-sight"})
 			if _, err := os.Stat(filepath.Join(p.dir, ".weir")); !os.IsNotExist(err) {
-				t.Errorf("a directory .weir was made (stat says: %v)", err)
+				t.Errorf("stat .weir: got %v, want no such directory", err)
 			}
 		})
 	}

@@ -5,8 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"path/filepath"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -32,19 +30,12 @@ const securedBroker = `kafka:
 `
 
 // sshStack is a stack on bare machines. Several can share one subnet, which the ends of a mirror need.
-type sshStack struct {
-	project
-	name     string
-	machines []testenv.Machine
-}
+type sshStack struct{ project }
 
 // newSSHStack creates the numbered machines. If the test fails, it logs the warnings of their Connect workers.
 func newSSHStack(t *testing.T, name string, numbers ...int) sshStack {
 	t.Helper()
-	s := sshStack{project: newTestProject(t), name: name, machines: bareMachines(t, numbers...)}
-	for _, number := range numbers {
-		tempMachine(t, number)
-	}
+	s := sshStack{newProject(t, name).withBareMachines(t, numbers...)}
 	t.Cleanup(func() {
 		for _, m := range s.machines {
 			if t.Failed() {
@@ -56,8 +47,8 @@ func newSSHStack(t *testing.T, name string, numbers ...int) sshStack {
 	return s
 }
 
-// declare writes the machines and the given sections to the stack file, and keeps its secrets.
-func (s sshStack) declare(t *testing.T, sections string) {
+// stackFile returns a stack file with the machines, the given sections, and the current file's secrets.
+func (s sshStack) stackFile(t *testing.T, sections string) string {
 	t.Helper()
 	text := "ssh: {privateKeyFile: " + s.machines[0].PrivateKeyFile + "}\nmachines:\n"
 	for _, m := range s.machines {
@@ -69,7 +60,7 @@ func (s sshStack) declare(t *testing.T, sections string) {
 	}
 	file.Config = map[string]any{}
 	var section any
-	existing, _ := os.ReadFile(filepath.Join(s.dir, "Pulumi."+s.name+".yaml")) // there is none at first
+	existing, _ := os.ReadFile(s.filePath()) // there is none at first
 	if err := yaml.Unmarshal(existing, &file); err != nil {
 		t.Fatal(err)
 	}
@@ -78,58 +69,10 @@ func (s sshStack) declare(t *testing.T, sections string) {
 	}
 	file.Config["weir:cluster"] = section
 	out, err := yaml.Marshal(file)
-	if err == nil {
-		err = s.write(s.name, string(out))
-	}
 	if err != nil {
 		t.Fatal(err)
 	}
-}
-
-func (s sshStack) file(t *testing.T) string {
-	t.Helper()
-	text, err := os.ReadFile(filepath.Join(s.dir, "Pulumi."+s.name+".yaml"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(text)
-}
-
-func (s sshStack) setFile(t *testing.T, text string) {
-	t.Helper()
-	if err := s.write(s.name, text); err != nil {
-		t.Fatal(err)
-	}
-}
-
-// run runs ops on the stack, and requires the exit code.
-func (s sshStack) run(t *testing.T, code int, args ...string) result {
-	t.Helper()
-	return s.mustOps(t, code, append(args, "--stack", s.name)...)
-}
-
-func (s sshStack) up(t *testing.T, code int, sections string) string {
-	t.Helper()
-	s.declare(t, sections)
-	return s.run(t, code, "up", "--yes", "--no-verify").all()
-}
-
-func (s sshStack) setSecret(t *testing.T, key, value string) {
-	t.Helper()
-	cmd := s.command(t.Context(), "secret", "set", key, "--stack", s.name)
-	cmd.Stdin = strings.NewReader(value)
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("ops secret set %s: %v\n%s", key, err, out)
-	}
-}
-
-// pids returns the main process of a unit on each machine.
-func (s sshStack) pids(t *testing.T, unit string) (all string) {
-	t.Helper()
-	for _, m := range s.machines {
-		all += on(t, m, "systemctl show --property=MainPID --value "+unit)
-	}
-	return all
+	return string(out)
 }
 
 // connectorDescription is the part of ops connector describe that the tests read.
@@ -141,7 +84,7 @@ type connectorDescription struct {
 
 func (s sshStack) connector(t *testing.T, name string) (d connectorDescription) {
 	t.Helper()
-	if err := json.Unmarshal([]byte(s.run(t, 0, "connector", "describe", name, "-o", "json").stdout), &d); err != nil {
+	if err := json.Unmarshal([]byte(s.mustOps(t, 0, "connector", "describe", name, "-o", "json").stdout), &d); err != nil {
 		t.Fatal(err)
 	}
 	return d
@@ -156,7 +99,7 @@ func (s sshStack) machineOfTask(t *testing.T, name string) testenv.Machine {
 			return m
 		}
 	}
-	t.Fatalf("connector %s has the tasks %v", name, tasks)
+	t.Fatalf("connector %s: got the tasks %v, want one on a machine of the stack", name, tasks)
 	return testenv.Machine{}
 }
 

@@ -23,7 +23,7 @@ func TestConnect_Acceptance_Soak(t *testing.T) {
 	t.Run("killed worker", p.survivesKilledWorker)
 	t.Run("rolling restart", func(t *testing.T) {
 		before := strings.Fields(p.pids(t, "weir-connect.service"))
-		p.underLoad(t, func() { p.run(t, 0, "roll", "--connect", "--yes") })
+		p.underLoad(t, func() { p.mustOps(t, 0, "roll", "--connect", "--yes") })
 		wantNone(t, "\n"+p.pids(t, "weir-connect.service"), "\n"+before[0]+"\n", "\n"+before[1]+"\n")
 	})
 	t.Run("outage of both databases", p.survivesOutage)
@@ -43,9 +43,9 @@ func TestConnect_Acceptance_Soak(t *testing.T) {
 func (p *pipeline) survivesOutage(t *testing.T) {
 	p.underLoad(t, func() {
 		p.sink.Crash()
-		p.alerts(t, p.name, 4*time.Minute, "ConnectTaskFailed")
+		p.alerts(t, 4*time.Minute, "ConnectTaskFailed")
 		eventually(t, "the list to report the failed connector", func() bool { // the timer keeps restarting it
-			r, err := p.ops(t.Context(), "connector", "list", "--stack", p.name)
+			r, err := p.ops(t.Context(), "connector", "list", "--stack", p.stack)
 			return err == nil && r.code == 10 && strings.Contains(r.stdout, "copy")
 		})
 		p.source.Crash()
@@ -71,26 +71,26 @@ func (p *pipeline) reportsStalledSink(t *testing.T) {
 	}
 	p.source.mustExec(t, "insert into public.orders (item) values ('blocked')")
 	eventuallyWithin(t, 2*time.Minute, "a finding about the sink's offsets", func() bool {
-		r, err := p.ops(t.Context(), "verify", "--only", "connect", "--stack", p.name)
+		r, err := p.ops(t.Context(), "verify", "--only", "connect", "--stack", p.stack)
 		return err == nil && strings.Contains(r.stdout, "connector copy is RUNNING but commits no offsets")
 	})
 }
 
 func (p *pipeline) obeysCommands(t *testing.T) {
-	p.run(t, 0, "connector", "pause", "copy")
-	wantAll(t, p.run(t, 0, "status").stdout, "1 of 2 connectors running", "PAUSED")
+	p.mustOps(t, 0, "connector", "pause", "copy")
+	wantAll(t, p.mustOps(t, 0, "status").stdout, "1 of 2 connectors running", "PAUSED")
 	p.sink.mustExec(t, "delete from public.orders")
-	p.run(t, 0, "connector", "reset", "copy", "--yes")
+	p.mustOps(t, 0, "connector", "reset", "copy", "--yes")
 	if state := p.connector(t, "copy").State; state != "PAUSED" {
-		t.Errorf("a paused connector is %s after a reset", state)
+		t.Errorf("after a reset: got state %s, want PAUSED", state)
 	}
-	p.run(t, 0, "connector", "resume", "copy")
+	p.mustOps(t, 0, "connector", "resume", "copy")
 	p.wantCopied(t)
-	p.run(t, 0, "connector", "restart", "orders")
-	wantAll(t, p.run(t, 1, "connector", "delete", "orders", "--yes").stderr, "connector orders is declared")
-	wantAll(t, p.run(t, 1, "connector", "pause", "order").stderr, "did you mean orders?")
-	wantAll(t, p.run(t, 0, "logs", "--service", "connect").stdout, "org.apache.kafka")
-	t.Log(p.run(t, 0, "connector", "describe", "copy").stdout)
+	p.mustOps(t, 0, "connector", "restart", "orders")
+	wantAll(t, p.mustOps(t, 1, "connector", "delete", "orders", "--yes").stderr, "connector orders is declared")
+	wantAll(t, p.mustOps(t, 1, "connector", "pause", "order").stderr, "did you mean orders?")
+	wantAll(t, p.mustOps(t, 0, "logs", "--service", "connect").stdout, "org.apache.kafka")
+	t.Log(p.mustOps(t, 0, "connector", "describe", "copy").stdout)
 }
 
 // change sends a request to the first worker, like an operator with root access.
@@ -107,7 +107,7 @@ func (p *pipeline) change(t *testing.T, method, path, body string) {
 	}
 	defer response.Body.Close()
 	if response.StatusCode >= http.StatusMultipleChoices {
-		t.Fatalf("%s %s: %s", method, path, response.Status)
+		t.Fatalf("%s %s: got %s, want a 2xx status", method, path, response.Status)
 	}
 }
 
@@ -116,10 +116,10 @@ func (p *pipeline) repairsDrift(t *testing.T) {
 	manual := strings.NewReplacer(`"name":"copy"`, `"name":"manual"`, "shop.public.orders", "weir-connect-unused").Replace(p.get(t, "/connectors/copy/config"))
 	p.change(t, http.MethodPut, "/connectors/manual/config", manual)
 	on(t, p.machines[1], "rm /etc/weir/connectors/orders.*")
-	wantAll(t, p.run(t, 10, "drift").stdout, "connector copy: differs in batch.size", "connector manual: exists; expected no such connector", "/etc/weir/connectors/orders.")
+	wantAll(t, p.mustOps(t, 10, "drift").stdout, "connector copy: differs in batch.size", "connector manual: exists; expected no such connector", "/etc/weir/connectors/orders.")
 	p.up(t, 0, p.sections)
-	wantAll(t, p.run(t, 10, "drift").stdout, "connector manual: exists", "1 difference")
-	p.run(t, 0, "connector", "delete", "manual", "--yes")
+	wantAll(t, p.mustOps(t, 10, "drift").stdout, "connector manual: exists", "1 difference")
+	p.mustOps(t, 0, "connector", "delete", "manual", "--yes")
 }
 
 // rotatesSecret shows that a wrong secret never reaches the running connector, and that a correct one does.
@@ -129,7 +129,7 @@ func (p *pipeline) rotatesSecret(t *testing.T) {
 	p.setSecret(t, "connect.source", next)
 	wantAll(t, p.up(t, 1, p.sections), "connector orders is invalid: database.")
 	if after := on(t, p.machines[0], files); after != before {
-		t.Errorf("an invalid secret changed the files:\n%s", difference(before, after))
+		t.Errorf("got changed files after an invalid secret, want none:\n%s", difference(before, after))
 	}
 	p.source.mustExec(t, "alter role shop password '"+next+"'")
 	p.underLoad(t, func() {
@@ -157,13 +157,13 @@ func (p *pipeline) upgradesPlugin(t *testing.T) {
 		smallest = min(smallest, kb>>10)
 	}
 	if smallest == 0 || smallest >= 400 { // with three workers and two tasks, one is idle
-		t.Errorf("an idle worker uses %d MB, want less than 400", smallest)
+		t.Errorf("idle worker: got %d MB, want less than 400", smallest)
 	}
 }
 
 func (p *pipeline) recoversStackFile(t *testing.T) {
-	lost := sshStack{project: newTestProject(t), name: "anew"}
-	lost.mustOps(t, 0, slices.Concat([]string{"stack", "recover", lost.name}, authorizeNewKey(t, p.machines))...)
+	lost := sshStack{newProject(t, "anew")}
+	lost.mustOps(t, 0, slices.Concat([]string{"stack", "recover", lost.stack}, authorizeNewKey(t, p.machines))...)
 	text, err := os.ReadFile(filepath.Join(lost.dir, "Pulumi.anew.yaml"))
 	if err != nil {
 		t.Fatal(err)
@@ -179,12 +179,12 @@ func (p *pipeline) removesConnectors(t *testing.T) {
 	first := slices.Index(lines, "    - name: orders\n")
 	lines = slices.DeleteFunc(slices.Delete(lines, first, first+4), func(line string) bool { return strings.Contains(line, "{name: postgres") })
 	wantAll(t, p.up(t, 0, strings.Join(lines, "")), "pg_drop_replication_slot('debezium')", "1 of 1 connector running")
-	wantNone(t, p.run(t, 0, "acl", "list").stdout, "__debezium-heartbeat")
+	wantNone(t, p.mustOps(t, 0, "acl", "list").stdout, "__debezium-heartbeat")
 	without, _, _ := strings.Cut(p.sections, "connect:\n")
 	p.up(t, 0, without)
 	for _, m := range p.machines {
 		if left := on(t, m, "ls -d /etc/weir/connect* /etc/systemd/system/weir-connect* 2>/dev/null || true; pgrep -af 'Connect[D]istributed' || true"); left != "" {
-			t.Errorf("left on %s:\n%s", m.Name, left)
+			t.Errorf("%s: got files or processes of Connect, want none:\n%s", m.Name, left)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -65,7 +66,7 @@ func newPipeline(t *testing.T, more string, machines ...int) *pipeline {
 		t.Fatal(err)
 	}
 	broker := fmt.Sprintf(securedBroker, p.machines[0].Name) + more
-	p.up(t, 0, broker)
+	p.apply(t, 0, p.stackFile(t, broker))
 	p.sections = broker + strings.NewReplacer(
 		"VERSION", debezium, "HOST", p.source.Host, "SOURCE_PORT", strconv.Itoa(p.source.Port), "SINK_PORT", strconv.Itoa(p.sink.Port),
 	).Replace(pipelineSections)
@@ -112,23 +113,23 @@ func (p *pipeline) underLoad(t *testing.T, fault func()) {
 
 // deploy adds Connect to the running cluster. The first attempt has one invalid connector, so neither is created.
 func (p *pipeline) deploy(t *testing.T) {
-	broker := p.pids(t, "weir-kafka.service")
+	broker := p.mainPIDs(t, kafkaUnit)
 	p.setSecret(t, "password.reader", readerPassword)
 	p.setSecret(t, "connect.source", sourcePassword)
-	wantAll(t, p.up(t, 1, p.sections), "secret sink is not set", "secret set")
+	wantAll(t, p.apply(t, 1, p.stackFile(t, p.sections)).all(), "secret sink is not set", "secret set")
 	p.setSecret(t, "connect.sink", sinkPassword)
 
-	wantAll(t, p.up(t, 1, strings.Replace(p.sections, "topic.prefix: shop, ", "", 1)), "connector orders is invalid: topic.prefix: ")
+	wantAll(t, p.apply(t, 1, p.stackFile(t, strings.Replace(p.sections, "topic.prefix: shop, ", "", 1))).all(), "connector orders is invalid: topic.prefix: ")
 	if files := on(t, p.machines[0], "ls /etc/weir/connectors"); files != "" {
-		t.Errorf("an invalid connector left files: %s", files)
+		t.Errorf("got the files %s, want none for an invalid connector", files)
 	}
-	wantNone(t, p.run(t, 0, "acl", "list").stdout, "connect-copy")
+	wantNone(t, p.mustOps(t, 0, "acl", "list").stdout, "connect-copy")
 	wantAll(t, p.get(t, "/connectors"), "[]")
 
-	wantAll(t, p.up(t, 0, p.sections), "2 of 2 connectors running")
+	wantAll(t, p.apply(t, 0, p.stackFile(t, p.sections)).all(), "2 of 2 connectors running")
 	p.wantCopied(t)
-	if now := p.pids(t, "weir-kafka.service"); now != broker {
-		t.Errorf("adding Connect restarted the broker: process %s, was %s", now, broker)
+	if now := p.mainPIDs(t, kafkaUnit); !slices.Equal(now, broker) {
+		t.Errorf("after adding Connect: got broker PIDs %s, want %s", now, broker)
 	}
 }
 
@@ -142,7 +143,7 @@ func (p *pipeline) request(t *testing.T, config *tls.Config, path string) (strin
 	defer response.Body.Close()
 	body, err := io.ReadAll(response.Body)
 	if response.StatusCode != http.StatusOK {
-		t.Errorf("GET %s: %s: %s", path, response.Status, body)
+		t.Errorf("GET %s: got %s, want 200 OK: %s", path, response.Status, body)
 	}
 	return string(body), err
 }
@@ -163,11 +164,11 @@ func (p *pipeline) get(t *testing.T, path string) string {
 }
 
 func (p *pipeline) rejectsOtherClients(t *testing.T) {
-	anonymous, user := p.asWorker(t), userTLSConfig(t, p.ca(t, p.name), "job-connect", time.Now())
+	anonymous, user := p.asWorker(t), userTLSConfig(t, p.ca(t), "job-connect", time.Now())
 	anonymous.GetClientCertificate, user.RootCAs = nil, anonymous.RootCAs
 	for name, config := range map[string]*tls.Config{"no certificate": anonymous, "a certificate of the cluster's CA": user} {
 		if body, err := p.request(t, config, "/connectors"); err == nil {
-			t.Errorf("a client with %s got %s", name, body)
+			t.Errorf("client with %s: got %s, want an error", name, body)
 		}
 	}
 }
@@ -175,29 +176,29 @@ func (p *pipeline) rejectsOtherClients(t *testing.T) {
 func (p *pipeline) isUnchangedByUp(t *testing.T) {
 	const starts = "journalctl -o cat -u weir-connect | grep -c 'Creating connector' || true"
 	snapshot := func() string {
-		return p.pids(t, "weir-connect.service") + on(t, p.machines[0], starts) + on(t, p.machines[1], starts)
+		return fmt.Sprintln(p.mainPIDs(t, "weir-connect.service")) + on(t, p.machines[0], starts) + on(t, p.machines[1], starts)
 	}
 	before := snapshot()
-	wantAll(t, p.run(t, 0, "drift").stdout, "no drift")
-	wantAll(t, p.run(t, 0, "up", "--yes").stdout, "2 of 2 connectors running", "is healthy")
+	wantAll(t, p.mustOps(t, 0, "drift").stdout, "no drift")
+	wantAll(t, p.mustOps(t, 0, "up", "--yes").stdout, "2 of 2 connectors running", "is healthy")
 	if after := snapshot(); after != before {
-		t.Errorf("an up without a change restarted a worker or a connector:\n%s\nwas\n%s", after, before)
+		t.Errorf("workers and connectors after an update without changes: got\n%s\nwant\n%s", after, before)
 	}
 }
 
 // refusesMirrorOfItself also shows that a source with TLS and SCRAM can be reached.
 func (p *pipeline) refusesMirrorOfItself(t *testing.T) {
 	p.setSecret(t, "connect.reader", readerPassword)
-	defer p.declare(t, p.sections)
-	p.declare(t, p.sections+fmt.Sprintf("  mirrors:\n    - {name: self, topics: [\"shop.*\"], from: {bootstrap: \"%s:9096\", user: reader, password: reader, caCertificate: %q}}\n",
-		p.machines[0].Address, p.ca(t, p.name).Certificate))
-	wantAll(t, p.run(t, 1, "preview").all(), "mirror self: the source is this cluster, so the mirror would form a loop")
+	defer p.setFile(t, p.stackFile(t, p.sections))
+	p.setFile(t, p.stackFile(t, p.sections+fmt.Sprintf("  mirrors:\n    - {name: self, topics: [\"shop.*\"], from: {bootstrap: \"%s:9096\", user: reader, password: reader, caCertificate: %q}}\n",
+		p.machines[0].Address, p.ca(t).Certificate)))
+	wantAll(t, p.mustOps(t, 1, "preview").all(), "mirror self: the source is this cluster, so the mirror would form a loop")
 }
 
 func (p *pipeline) survivesKilledWorker(t *testing.T) {
 	p.underLoad(t, func() { on(t, p.machineOfTask(t, "orders"), "systemctl kill --signal=KILL weir-connect.service") })
 	// The other worker may have finished the copy before the killed one is back.
-	p.run(t, 0, "verify", "--only", "connect", "--exit-when-healthy", "--timeout", recoveryTimeout)
+	p.mustOps(t, 0, "verify", "--only", "connect", "--exit-when-healthy", "--timeout", recoveryTimeout)
 }
 
 // wantNoSecrets searches the topics, the logs, the REST responses, a support bundle and the project for the secrets.
@@ -213,7 +214,7 @@ func (p *pipeline) wantNoSecrets(t *testing.T) {
 		wantNone(t, on(t, m, "journalctl -o cat | grep -aF -e "+marker+" || true; grep -rlaF -e "+marker+" /var/lib/weir /var/log/weir | sed 's/$/ has "+marker+"/'"), marker)
 	}
 	bundle := filepath.Join(t.TempDir(), "bundle.tar.gz")
-	p.run(t, 0, "support-bundle", "--file", bundle)
+	p.mustOps(t, 0, "support-bundle", "--file", bundle)
 	content, err := exec.CommandContext(t.Context(), "tar", "-xzOf", bundle).Output()
 	if text := string(content); err != nil || !strings.Contains(text, "group.id=weir-connect") || strings.Contains(text, marker) || strings.Contains(text, "PRIVATE KEY") {
 		t.Errorf("the support bundle lacks the worker's settings or has a secret: %v", err)
@@ -224,7 +225,7 @@ func (p *pipeline) wantNoSecrets(t *testing.T) {
 		}
 		text, err := os.ReadFile(path)
 		if strings.Contains(string(text), marker) {
-			t.Errorf("%s contains a secret", path)
+			t.Errorf("got a secret in %s, want none", path)
 		}
 		return err
 	})

@@ -61,12 +61,12 @@ func TestConnect_WorkerChanges_Soak(t *testing.T) {
 func (p *workerPair) survivesLostState(t *testing.T) {
 	before := p.pids(t, workerUnit)
 	on(t, p.machines[1], "rm -r /etc/systemd/system/weir-connect.service.d /etc/weir/connect/rest-ca.pem; systemctl daemon-reload")
-	p.run(t, 0, "down", "--yes", "--forget")
+	p.mustOps(t, 0, "down", "--yes", "--forget")
 	p.up(t, 0, p.sections)
 	if after := p.pids(t, workerUnit); after != before {
-		t.Errorf("the workers were restarted: processes %q, were %q", after, before)
+		t.Errorf("got worker PIDs %q, want %q", after, before)
 	}
-	wantAll(t, p.run(t, 0, "drift").stdout, "no drift")
+	wantAll(t, p.mustOps(t, 0, "drift").stdout, "no drift")
 }
 
 // wantFenced waits until the second worker has refused to start.

@@ -21,7 +21,7 @@ var oneMachine = []string{"      - {name: k-2", "#", "      - {name: k-3", "#", 
 func startDamageCluster(t *testing.T, edits ...string) recreatedCluster {
 	config := strings.NewReplacer("NET", damageNet, "VERSION", "4.4.0").Replace(recreatedConfig)
 	c := recreatedCluster{reassignCluster{stack: stackName + "-damage", config: strings.NewReplacer(edits...).Replace(config)}, new([]string)}
-	c.project = newBackupCluster(t, c.stack, damageNet, 3).project
+	c.project = newProject(t, c.stack).withContainers(t, "k-", 3)
 	for i := range strings.Count(c.config, "{name: k-") {
 		c.brokers = append(c.brokers, fmt.Sprintf("%s.%d:9092", damageNet, 11+i))
 	}
@@ -52,7 +52,7 @@ func (c recreatedCluster) followers(t *testing.T) []string {
 	t.Helper()
 	leader := regexp.MustCompile(`controller \d*(\d),`).FindStringSubmatch(c.run(t, 0, "verify --only brokers --exit-when-healthy --interval 1s --timeout 1m"))
 	if leader == nil {
-		t.Fatal("no active controller is reported")
+		t.Fatal("got no active controller, want one")
 	}
 	return slices.DeleteFunc([]string{"k-1", "k-2", "k-3"}, func(name string) bool { return name == "k-"+leader[1] })
 }

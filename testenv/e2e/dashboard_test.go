@@ -73,7 +73,7 @@ func testDashboard_UpdatesLiveAndReportsOutages(t *testing.T) {
 		b.Await(pageTimeout, fmt.Sprintf("%s[%d] === %q", shown, i, page))
 	}
 	if b.Value("window.broken") != "undefined" || b.Value("document.documentElement.scrollWidth") != "320" {
-		t.Error("an id became markup, or makes the page wider than the window")
+		t.Error("got a page ID that became markup or widened the page, want plain text that fits")
 	}
 	b.CheckAccessibility()
 	b.Value("window.loaded = 'once'")
@@ -93,7 +93,7 @@ func testDashboard_UpdatesLiveAndReportsOutages(t *testing.T) {
 	inside(t, "weir-2", "systemctl", "start", "weir-job-popularity.service")
 	b.Await(pageTimeout, "document.body.dataset.state === 'live'")
 	if b.Value("window.loaded") != "once" {
-		t.Error("the page was loaded anew")
+		t.Error("got a reload of the page, want an update in place")
 	}
 
 	b.Press(kb.Tab)
@@ -103,5 +103,5 @@ func testDashboard_UpdatesLiveAndReportsOutages(t *testing.T) {
 	b.Press(kb.ArrowRight) // switch the view
 	b.Await(pageTimeout, "location.search === '?lang=zh-CN&view=today' && document.body.dataset.state === 'live' && "+shown+"[0] === 'after-the-outage'")
 	b.CheckAccessibility()
-	p.mustOps(t, 0, "verify", "--stack", stackName, "--only", "jobs")
+	p.mustOps(t, 0, "verify", "--only", "jobs")
 }

@@ -60,19 +60,19 @@ func TestDebian13_SecuredCluster_Soak(t *testing.T) {
 	s.declare(t, sections)
 	ops := func(t *testing.T, code int, args ...string) string {
 		t.Helper()
-		return s.loggedOps(t, code, append(args, "--stack", s.name)...)
+		return s.loggedOps(t, code, append(args, "--stack", s.stack)...)
 	}
 
 	step(t, "install", func(t *testing.T) {
 		wantNone(t, ops(t, 0, "preflight"), "openjdk-17")
 		wantAll(t, ops(t, 0, "preview"), "openjdk-21-jre-headless")
-		wantNone(t, s.run(t, 0, "up", "--yes").all(), "were not checked") // up also runs verify
+		wantNone(t, s.mustOps(t, 0, "up", "--yes").all(), "were not checked") // up also runs verify
 		wantAll(t, on(t, second, "java -version 2>&1"), `version "21.`)
 		wantAll(t, ops(t, 0, "up", "--no-verify"), "no changes")
 	})
 
 	config := loadConfig()
-	config.Net.TLS.Enable, config.Net.TLS.Config = true, clientTLSConfig(t, s.ca(t, s.name), certificate.Pair{})
+	config.Net.TLS.Enable, config.Net.TLS.Config = true, clientTLSConfig(t, s.ca(t), certificate.Pair{})
 	sasl := &config.Net.SASL
 	sasl.Enable, sasl.Version, sasl.Mechanism, sasl.TokenProvider = true, sarama.SASLHandshakeV1, sarama.SASLTypeOAuth, fixedToken(idp.Token(t, "reports", nil))
 	brokers := []string{first.Address + ":9096", second.Address + ":9096"}
@@ -116,7 +116,7 @@ cp --remove-destination /usr/bin/sleep /usr/bin/outdated`)
 		own, other := invocation("weir-outdated"), invocation("other-outdated")
 		out := on(t, second, "needrestart -l -r a 2>&1")
 		if invocation("weir-outdated") != own || invocation("other-outdated") == other {
-			t.Errorf("needrestart must restart only other-outdated.service:\n%s", out)
+			t.Errorf("got this output of needrestart, want a restart of only other-outdated.service:\n%s", out)
 		}
 		on(t, second, "systemctl stop weir-outdated other-outdated")
 	})
@@ -124,7 +124,7 @@ cp --remove-destination /usr/bin/sleep /usr/bin/outdated`)
 	step(t, "remove", func(t *testing.T) {
 		ops(t, 0, "down", "--yes")
 		if units := on(t, first, "systemctl list-units --no-legend --state=running 'weir-*'"); units != "" {
-			t.Errorf("these units still run:\n%s", units)
+			t.Errorf("got running units, want none:\n%s", units)
 		}
 	})
 
@@ -134,7 +134,7 @@ cp --remove-destination /usr/bin/sleep /usr/bin/outdated`)
 		eventually(t, "sshd drops the connection", func() bool {
 			client, err := remote.Dial(t.Context(), host)
 			if err == nil {
-				t.Fatal("the user nobody logged in", client.Close())
+				t.Fatal("got a login as the user nobody, want an error; closing it returned", client.Close())
 			}
 			return errors.Is(err, remote.ErrDropped)
 		})

@@ -54,7 +54,7 @@ func TestUsers_DenialsQuotasAndExport_Soak(t *testing.T) {
 		r, err := p.ops(t.Context(), append(strings.Fields(line), "--stack", stack)...)
 		t.Logf("ops %s took %v:\n%s", line, time.Since(start).Round(time.Second), r.all())
 		if err != nil || r.code != code {
-			t.Errorf("ops %s: exit code %d, %v; want %d", line, r.code, err, code)
+			t.Errorf("ops %s: got exit code %d and error %v, want %d", line, r.code, err, code)
 		}
 		return r.all()
 	}
@@ -73,7 +73,7 @@ func TestUsers_DenialsQuotasAndExport_Soak(t *testing.T) {
 
 	granted := ""
 	t.Run("denials", func(t *testing.T) {
-		shop, err := kafkatest.Connect(t, &net.Dialer{}, p.login(t, stack, "shop"), "172.30.191.11:9096")
+		shop, err := kafkatest.Connect(t, &net.Dialer{}, p.forStack(stack).login(t, "shop"), "172.30.191.11:9096")
 		must(t, err)
 		if err := shop.Write("orders"); !errors.Is(err, sarama.ErrTopicAuthorizationFailed) {
 			t.Fatalf("write: got %v, want a denial", err)
@@ -117,7 +117,7 @@ func TestUsers_DenialsQuotasAndExport_Soak(t *testing.T) {
 
 	t.Run("default quotas", func(t *testing.T) {
 		config := sarama.NewConfig()
-		config.Version, config.Net.TLS.Enable, config.Net.TLS.Config = sarama.V3_6_0_0, true, userTLSConfig(t, p.ca(t, stack), "admin", time.Now())
+		config.Version, config.Net.TLS.Enable, config.Net.TLS.Config = sarama.V3_6_0_0, true, userTLSConfig(t, p.forStack(stack).ca(t), "admin", time.Now())
 		admin, err := sarama.NewClusterAdmin([]string{"172.30.191.11:9094"}, config)
 		must(t, err)
 		defer admin.Close()

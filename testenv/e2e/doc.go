@@ -16,7 +16,24 @@
 //
 // # Adding a scenario
 //
-// Write a function testSubject_Case, and list it under a suite in suites_test.go, which defines the order. Use step for the
-// parts of a scenario that depend on each other. A new suite also needs an entry in SUITES in the Makefile, and stack names
-// and subnets that no other suite uses. `make check` fails if a scenario or a suite is not listed.
+// The type project is the fixture for a stack. It writes the stack file, runs ops and the Pulumi CLI on that stack, logs their
+// output, and removes the machines afterwards. This scenario is in example_test.go:
+//
+//	func testUp_RestoresDirectoryMode(t *testing.T) {
+//		p := newProject(t, "e2e-example").withContainers(t, "example-", 1)
+//		p.apply(t, 0, exampleFile)
+//		on(t, p.machine(1), "chmod 700 /etc/weir")
+//		wantAll(t, p.mustOps(t, 10, "drift").stdout, "/etc/weir")
+//		p.shell(t, 0, "pulumi up --yes")
+//		if got := on(t, p.machine(1), "stat -c %a /etc/weir"); got != "755\n" {
+//			t.Errorf("got mode %q, want 755", got)
+//		}
+//	}
+//
+// Use withBareMachines for machines that the stack reaches over SSH, and cluster(t) for the project of the shared cluster. A type
+// such as securedCluster embeds a project, and adds its stack file and its checks. Use step for the parts of a scenario that depend
+// on each other. A failure message has the form "got X, want Y".
+//
+// List the scenario under a suite in suites_test.go, which defines the order. A new suite also needs an entry in SUITES in the
+// Makefile, and stack names and subnets that no other suite uses. `make check` fails if a scenario or a suite is not listed.
 package e2e

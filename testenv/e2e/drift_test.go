@@ -41,7 +41,7 @@ func (r driftReport) listed() []string {
 func (p project) drift(t *testing.T, code int) driftReport {
 	t.Helper()
 	var r driftReport
-	got := p.mustOps(t, code, "drift", "--stack", stackName, "-o", "json")
+	got := p.mustOps(t, code, "drift", "-o", "json")
 	if err := json.Unmarshal([]byte(got.stdout), &r); err != nil {
 		t.Fatalf("drift -o json: %v\n%s", err, got.all())
 	}
@@ -75,7 +75,7 @@ var wantRestarted = []string{
 func testDrift_ReportedAndRepairedWithMinimalRestarts(t *testing.T) {
 	p := cluster(t)
 	if initial := p.drift(t, 0); initial.Drifted || len(initial.Machines) != 3 {
-		t.Fatalf("before anything was changed: %+v", initial)
+		t.Fatalf("before any change: got %+v, want three machines without drift", initial)
 	}
 	before := processes(t)
 	for _, name := range slices.Sorted(maps.Keys(manualChanges)) {
@@ -103,18 +103,18 @@ func testDrift_ReportedAndRepairedWithMinimalRestarts(t *testing.T) {
 	}
 	listed := p.drift(t, 10).listed()
 	if !slices.EqualFunc(listed, want, strings.HasPrefix) {
-		t.Errorf("listed are\n%s\nwant\n%s", strings.Join(listed, "\n"), strings.Join(want, "\n"))
+		t.Errorf("got the differences\n%s\nwant\n%s", strings.Join(listed, "\n"), strings.Join(want, "\n"))
 	}
 	// ops drift saves nothing, so a second run reports the same differences, this time as text.
-	text := p.mustOps(t, 10, "drift", "--stack", stackName).stdout
+	text := p.mustOps(t, 10, "drift").stdout
 	wantAll(t, text, "    +log.roll.jitter.hours=1\n", "libs/stray.jar was added", "bin/kafka-topics.sh was modified", "14 differences;")
 
-	p.mustOps(t, 0, "up", "--stack", stackName, "--no-verify")
+	p.mustOps(t, 0, "up", "--no-verify")
 	p.drift(t, 0)
 	after := processes(t)
 	for name, pid := range before {
 		if restarted := after[name] != pid; restarted != slices.Contains(wantRestarted, name) {
-			t.Errorf("%s is process %s, was %s; want another: %v", name, after[name], pid, !restarted)
+			t.Errorf("%s: got PID %s after %s, want a restart: %v", name, after[name], pid, !restarted)
 		}
 	}
 	kept := inside(t, "weir-1", "sh", "-c", "cat /var/lib/weir/aside/*/etc/weir/*note*; test -s /etc/hostname; ls /opt/weir/releases")
@@ -129,9 +129,9 @@ func testDrift_ReportsUnreachableMachine(t *testing.T) {
 	r := p.drift(t, 10)
 	inside(t, "weir-2", "systemctl", "start", "ssh")
 	if len(r.Machines) != 3 || r.Machines[0].Unreachable != "" || !strings.Contains(r.Machines[1].Unreachable, "weir-2") || len(r.Machines[2].Differences) != 1 {
-		t.Errorf("want weir-2 unreachable, and weir-3's difference all the same; got %+v", r)
+		t.Errorf("got %+v, want weir-2 unreachable, and one difference on weir-3", r)
 	}
-	p.mustOps(t, 0, "up", "--stack", stackName, "--no-verify")
+	p.mustOps(t, 0, "up", "--no-verify")
 	p.drift(t, 0)
 }
 

@@ -37,13 +37,7 @@ func newEnsemble(t *testing.T, number int, tree release.Pack) *ensemble {
 	for i := range numbers {
 		numbers[i] = firstMember + i
 	}
-	t.Cleanup(func() {
-		for _, n := range numbers {
-			if err := testenv.Remove(cleanupContext(t), bareStack, fmt.Sprintf("bare-%d", n)); err != nil {
-				t.Error(err)
-			}
-		}
-	})
+	cleanUpBareMachines(t, numbers...)
 	pool := remote.NewPool()
 	t.Cleanup(func() { _ = pool.Close() })
 	return &ensemble{
@@ -97,7 +91,7 @@ func (e *ensemble) mustApply(t *testing.T, ids ...int) []string {
 	t.Helper()
 	switched, err := e.apply(t, ids...)
 	if err != nil {
-		t.Fatalf("from %v to %v: %v; done: %q", e.declared, ids, err, switched)
+		t.Fatalf("changing the members from %v to %v: %v; completed steps: %q", e.declared, ids, err, switched)
 	}
 	t.Logf("members %v: %s", ids, strings.Join(switched, ", "))
 	return switched
@@ -143,6 +137,6 @@ func testEnsemble_GrowsFromOneToThreeWithoutDataLoss(t *testing.T) {
 	}
 	wantAll(t, e.zkShell(t, 3, "get /kept"), "\nbefore")
 	if again := e.mustApply(t, 1, 2, 3); len(again) > 0 {
-		t.Errorf("a second run did %q", again)
+		t.Errorf("second run: got the steps %q, want none", again)
 	}
 }

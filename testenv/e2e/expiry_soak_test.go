@@ -152,7 +152,7 @@ func (c expiryCluster) exportWhileMoving(t *testing.T) {
 	wantAll(t, string(text), "replicationFactor: 2}")
 	wantNone(t, c.run(t, 0, "preview"), "replication factor")
 	if !hasReplicas(3)() {
-		t.Error("the reassignment finished despite its throttle")
+		t.Error("got a finished reassignment, want its throttle to keep it running")
 	}
 	c.run(t, 0, "config set broker 2 --unset follower.replication.throttled.rate --yes")
 	eventually(t, "the partition has moved", hasReplicas(2))
@@ -176,10 +176,10 @@ func (c expiryCluster) stoppedCluster(t *testing.T) {
 func (c expiryCluster) pulumiUp(t *testing.T) {
 	c.run(t, 0, "topic alter restored --config retention.ms=-1 --allow-declared --yes")
 	c.produce(t, "restored", 5, 3, 1)
-	shell := newShell(t, c.project, expiryStack)
-	wantAll(t, shell.must(t, pulumiFailed, "pulumi up --yes --skip-preview").all(), "up to 5 of 5 records", "retention.ms: -1")
+	shell := c.project.forStack(expiryStack)
+	wantAll(t, shell.shell(t, pulumiFailed, "pulumi up --yes --skip-preview").all(), "up to 5 of 5 records", "retention.ms: -1")
 	c.wantDeleted(t, "restored", 40)
-	shell.must(t, 0, "WEIR_EXPIRE_RECORDS=restored pulumi up --yes --skip-preview")
+	shell.shell(t, 0, "WEIR_EXPIRE_RECORDS=restored pulumi up --yes --skip-preview")
 	c.wantDeleted(t, "restored", 45)
 }
 

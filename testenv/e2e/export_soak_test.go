@@ -66,7 +66,7 @@ func TestExport_UpChangesNothing_Soak(t *testing.T) {
 		wantAll(t, ops(t, 2, "export teams/others.yaml"), "already exists")
 		wantAll(t, ops(t, 0, "export teams/none.yaml"), "no file was written")
 		if n := strings.Count(ops(t, 0, "up --yes --no-verify"), "(state update only)"); n != 502 {
-			t.Errorf("the plan only updates the state of %d resources, want 500 topics and 2 users", n)
+			t.Errorf("got state updates for %d resources, want 500 topics and 2 users", n)
 		}
 	})
 	step(t, "move", func(t *testing.T) {
@@ -83,7 +83,7 @@ func TestExport_UpChangesNothing_Soak(t *testing.T) {
 		wantAll(t, ops(t, 0, "up --yes --no-verify"), "no changes")
 	})
 	if after := on(t, m, dumpMetadata); after != before {
-		t.Errorf("the metadata log had\n%s\nand now has\n%s", before, after)
+		t.Errorf("metadata log: got\n%s\nwant\n%s", after, before)
 	}
 }
 
@@ -92,7 +92,7 @@ func createUndeclared(t *testing.T, p project, stack string) {
 	t.Helper()
 	config := sarama.NewConfig()
 	config.Version, config.Admin.Timeout, config.Net.ReadTimeout = sarama.V3_6_0_0, time.Minute, 2*time.Minute
-	config.Net.TLS.Enable, config.Net.TLS.Config = true, userTLSConfig(t, p.ca(t, stack), "admin", time.Now())
+	config.Net.TLS.Enable, config.Net.TLS.Config = true, userTLSConfig(t, p.forStack(stack).ca(t), "admin", time.Now())
 	admin, err := sarama.NewClusterAdmin([]string{"172.30.141.11:9094"}, config)
 	if err != nil {
 		t.Fatal(err)

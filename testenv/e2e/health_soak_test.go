@@ -55,7 +55,7 @@ func (c healthCluster) inspect(t *testing.T, code int, line string) string {
 	r, err := c.ops(t.Context(), append(strings.Fields(line), "--stack", c.stack, "--slow", "3")...)
 	t.Logf("ops %s (%.1f s):\n%s", line, time.Since(started).Seconds(), r.all())
 	if err != nil || r.code != code {
-		t.Errorf("ops %s: exit code %d, %v; want %d", line, r.code, err, code)
+		t.Errorf("ops %s: got exit code %d and error %v, want %d", line, r.code, err, code)
 	}
 	return r.all()
 }
@@ -81,7 +81,7 @@ func (c healthCluster) follow(t *testing.T, doctor string) string {
 	t.Helper()
 	command := regexp.MustCompile(`ops (exec .*?) -- '([^']*)'`).FindStringSubmatch(doctor)
 	if command == nil {
-		t.Fatal("the doctor suggests no command")
+		t.Fatal("got no command from ops doctor, want one")
 	}
 	return c.mustOps(t, 0, append(strings.Fields(command[1]), "--", command[2])...).all()
 }
@@ -119,8 +119,8 @@ func (c healthCluster) unappliedEdit(t *testing.T) {
 }
 
 func (c healthCluster) failedMountProbe(t *testing.T) {
-	undo(t, c.machine("m2"), "mv /root/readlink /usr/bin")
-	on(t, c.machine("m2"), "mv /usr/bin/readlink /root")
+	undo(t, c.machine(2), "mv /root/readlink /usr/bin")
+	on(t, c.machine(2), "mv /usr/bin/readlink /root")
 	wantAll(t, c.inspect(t, 1, "verify --only disk -o json"), `"unknown": true`, "cannot check the mounts")
 }
 
@@ -143,7 +143,7 @@ func (c healthCluster) deletedTopic(t *testing.T) {
 	doctor, _ := c.wantHealth(t, "is NOT healthy", [3]int{10, 10, 10})
 	command := regexp.MustCompile("ops (backup restore [^`]*)` before").FindStringSubmatch(doctor)
 	if command == nil {
-		t.Fatal("the doctor does not advise the restore")
+		t.Fatal("got no restore command from ops doctor, want one")
 	}
 	c.inspect(t, 0, command[1]+" --yes")
 	c.inspect(t, 0, "verify --only topics")
@@ -151,8 +151,8 @@ func (c healthCluster) deletedTopic(t *testing.T) {
 
 func (c healthCluster) oneWayPartition(t *testing.T) {
 	const rule = "OUTPUT -d " + healthNet + ".12 -p tcp --dport 9091 -j DROP"
-	undo(t, c.machine("m3"), "iptables -w -D "+rule)
-	on(t, c.machine("m3"), "iptables -w -I "+rule)
+	undo(t, c.machine(3), "iptables -w -D "+rule)
+	on(t, c.machine(3), "iptables -w -I "+rule)
 	_, _ = c.ops(t.Context(), c.args("verify --only probe")...) // a follower leaves the ISR only if it misses records
 	c.await(t, 0, "status", "under-replicated")
 	doctor, _ := c.wantHealth(t, "is NOT healthy", [3]int{0, 10, 10})
@@ -162,7 +162,7 @@ func (c healthCluster) oneWayPartition(t *testing.T) {
 }
 
 func (c healthCluster) cutOff(t *testing.T) {
-	m := c.machine("m3")
+	m := c.machine(3)
 	m.Address = healthNet + ".13"
 	defer heal(t, m)
 	if err := m.Cut(t.Context(), healthNet+".11", healthNet+".12"); err != nil {
@@ -175,7 +175,7 @@ func (c healthCluster) cutOff(t *testing.T) {
 }
 
 func (c healthCluster) frozen(t *testing.T) {
-	on(t, c.machine("m3"), "systemctl kill --kill-who=main --signal=STOP "+kafkaUnit)
+	on(t, c.machine(3), "systemctl kill --kill-who=main --signal=STOP "+kafkaUnit)
 	doctor, _ := c.wantHealth(t, "is NOT healthy", [3]int{10, 10, 10})
 	wantAll(t, doctor, "is frozen because it was stopped by a signal")
 	wantNone(t, doctor, "ops repair", "firewalls")

@@ -15,7 +15,7 @@ import (
 
 // testKafka4Features checks how ops handles classic, share and streams groups, records that were deleted before
 // a group consumed them, and a cleanup.policy with a duplicate value.
-func testKafka4Features(t *testing.T, p project, stack string, h existingCluster) {
+func testKafka4Features(t *testing.T, p project, h existingCluster) {
 	client, err := sarama.NewClient(h.brokers, loadConfig())
 	if err != nil {
 		t.Fatal(err)
@@ -35,7 +35,7 @@ func testKafka4Features(t *testing.T, p project, stack string, h existingCluster
 	joinStreamsGroup(t, h.brokers[0], "streaming", "kept")
 	ops := func(args ...string) string {
 		t.Helper()
-		return p.mustOps(t, 0, append(args, "--stack", stack)...).all()
+		return p.mustOps(t, 0, args...).all()
 	}
 	list := ops("group", "list")
 	wantMatch(t, list, `(?m)^sharing +Empty +1 +share$`, `(?m)^streaming +\w+ +1 +streams$`, `(?m)^behind +Empty +1 +classic$`)
@@ -47,7 +47,7 @@ func testKafka4Features(t *testing.T, p project, stack string, h existingCluster
 	}
 	wantMatch(t, ops("group", "lag"), fmt.Sprintf(`(?m)^behind +kept-0 +10 +%d +%d `, end, end-100), `(?m)^ahead +kept-1 +5000 .*beyond the log end offset`)
 
-	editStackFile(t, p, stack, func(cluster, _ map[string]any) {
+	p.editCluster(t, func(cluster, _ map[string]any) {
 		cluster["topics"] = []any{map[string]any{"name": "orders", "partitions": 1, "replicationFactor": 1, "config": map[string]any{"cleanup.policy": "delete,delete"}}}
 	})
 	ops("up", "--yes", "--no-verify")
@@ -97,7 +97,7 @@ func wantMatch(t *testing.T, text string, patterns ...string) {
 	t.Helper()
 	for _, pattern := range patterns {
 		if !regexp.MustCompile(pattern).MatchString(text) {
-			t.Errorf("want a text that matches %s, got:\n%s", pattern, text)
+			t.Errorf("got this text, want it to match %s:\n%s", pattern, text)
 		}
 	}
 }

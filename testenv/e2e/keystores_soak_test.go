@@ -61,17 +61,17 @@ func TestSoakRenewedFilesAreValidatedBeforeTheyReplaceAKeyStore(t *testing.T) {
 	if out, err := set.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	editStackFile(t, p, stack, func(_, k map[string]any) { k["secrets"] = []any{"ssl.key.password"} })
+	p.forStack(stack).editCluster(t, func(_, k map[string]any) { k["secrets"] = []any{"ssl.key.password"} })
 	wantAll(t, ops(1, "up", "--yes", "--no-verify"), "no services were changed", mismatch)
 	if now := on(t, m, brokerPID); now != pid {
-		t.Errorf("the broker was restarted: it was process %s, and is %s", pid, now)
+		t.Errorf("got broker PID %s, want %s", now, pid)
 	}
 
 	// The broker restarts with the new password, so its copy must be converted first.
 	on(t, m, storeFiles+"issue 300; rewrite pkcs8 -topk8 -passout pass:"+storePassword)
 	ops(0, "up", "--yes", "--no-verify")
 	if on(t, m, brokerPID) == pid {
-		t.Error("the broker did not restart with the encrypted key")
+		t.Error("got the same broker PID, want a restart with the encrypted key")
 	}
 	ops(0, "verify", "--only", "keystores,brokers,probe")
 	wantAll(t, ops(0, "up", "--no-verify"), "no changes, checked in")
@@ -84,7 +84,7 @@ func TestSoakKeyStoresAreReloadedWithoutKafkaConfigs(t *testing.T) {
 	s, p := newOwnCAStack(t, stack, `      listeners: [{name: BROKERS, port: 9092, protocol: SSL}, {name: CONTROLLER, port: 9093, protocol: SSL}]
       config: {ssl.keystore.location: "/etc/pki/kafka/broker.key,/etc/pki/kafka/broker.crt", ssl.truststore.location: /etc/pki/kafka/ca.pem}
 `, 70)
-	editStackFile(t, p, stack, func(_, k map[string]any) { k["version"], k["jvmOptions"] = kafka.WrongConfigCommand, quickJVM })
+	p.forStack(stack).editCluster(t, func(_, k map[string]any) { k["version"], k["jvmOptions"] = kafka.WrongConfigCommand, quickJVM })
 	m := s.machines[0]
 	on(t, m, storeFiles+"issue 100")
 	p.loggedOps(t, 0, "up", "--yes", "--no-verify", "--stack", stack)
@@ -95,7 +95,7 @@ func TestSoakKeyStoresAreReloadedWithoutKafkaConfigs(t *testing.T) {
 		return all["9092"] != "" && all["9092"] != first && all["9093"] == all["9092"]
 	})
 	if now := on(t, m, brokerPID); now != pid {
-		t.Errorf("the broker was restarted: it was process %s, and is %s", pid, now)
+		t.Errorf("got broker PID %s, want %s", now, pid)
 	}
 }
 
@@ -129,7 +129,7 @@ echo extendedKeyUsage=serverAuth >leaf.ext`)
 	wantAll(t, ops(10, "verify", "--only", "keystores"), "would fail to rejoin the cluster after a restart", order)
 	wantAll(t, ops(1, "roll", "--yes"), "nothing was restarted", order)
 	if now := on(t, m, brokerPID); now != pid {
-		t.Errorf("the broker was restarted: it was process %s, and is %s", pid, now)
+		t.Errorf("got broker PID %s, want %s", now, pid)
 	}
 	ops(0, "up", "--yes", "--no-verify")
 	on(t, m, "chown root /etc/weir/kafka/broker-*.pem")
@@ -211,7 +211,7 @@ func (p project) loggedOps(t *testing.T, code int, args ...string) string {
 	r, err := p.ops(t.Context(), args...)
 	t.Logf("ops %s:\n%s", strings.Join(args, " "), r.all())
 	if err != nil || r.code != code {
-		t.Errorf("ops %s: exit code %d, want %d; error %v", strings.Join(args, " "), r.code, code, err)
+		t.Errorf("ops %s: got exit code %d, want %d; error %v", strings.Join(args, " "), r.code, code, err)
 	}
 	return r.all()
 }

@@ -30,7 +30,7 @@ func TestSecurity_DisabledThenTLSSwitchedUnderLoad_Soak(t *testing.T) {
 	}
 	switchTo := func(t *testing.T, keys, killAt string) {
 		if changed(killAt)(t.Context()) {
-			t.Fatalf("a broker has %q before the switch, so the run would be killed too early", killAt)
+			t.Fatalf("got %q on a broker before the switch, want it only afterwards, because it triggers the kill", killAt)
 		}
 		k.declare(t, keys)
 		if err := killUpWhen(t, k.project, kraftStack, changed(killAt), "--yes"); err != nil {
@@ -42,7 +42,7 @@ func TestSecurity_DisabledThenTLSSwitchedUnderLoad_Soak(t *testing.T) {
 	step(t, "disable TLS", func(t *testing.T) {
 		switchTo(t, "4.4.0", "listener.name=PLAINTEXT")
 		if changed("ssl")(t.Context()) {
-			t.Error("a broker still has settings of TLS")
+			t.Error("got TLS settings on a broker, want none")
 		}
 	})
 
@@ -61,13 +61,13 @@ func TestSecurity_DisabledThenTLSSwitchedUnderLoad_Soak(t *testing.T) {
 // testDisableAuthentication installs the secured cluster and disables authentication. That must not interrupt mTLS clients,
 // although their ACLs are deleted.
 func (k kraft) testDisableAuthentication(t *testing.T) {
-	editStackFile(t, k.project, kraftStack, func(cluster, _ map[string]any) {
+	k.editCluster(t, func(cluster, _ map[string]any) {
 		acl := map[string]any{"allow": []string{"All"}, "topics": []string{"opened"}}
 		cluster["users"] = map[string]any{"shop": map[string]any{"authentication": "mtls", "acls": []any{acl}}}
 	})
 	k.up(t, "--no-verify")
 	config := loadConfig()
-	config.Net.TLS.Enable, config.Net.TLS.Config = true, userTLSConfig(t, k.ca(t, kraftStack), "shop", time.Now())
+	config.Net.TLS.Enable, config.Net.TLS.Config = true, userTLSConfig(t, k.ca(t), "shop", time.Now())
 	l := startLoadAs(t, "opened", k.tlsBrokers(), config)
 	k.declare(t, "4.4.0, tls: {}")
 	wantNone(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--no-verify").all(), "may be using a client certificate", anonymousAccessNotice)
@@ -78,7 +78,7 @@ func (k kraft) testDisableAuthentication(t *testing.T) {
 	// Without an authorizer, only the metadata log shows the ACLs.
 	log := on(t, k.machines[0], `/opt/weir/kafka/current/bin/kafka-dump-log.sh --cluster-metadata-decoder --files "$(find /var/lib/weir -path '*/__cluster_metadata-0/*.log' | paste -sd,)" | grep -o '"[A-Z_]*ACCESS_CONTROL_ENTRY_RECORD"'`)
 	if created, deleted := strings.Count(log, `"ACCESS_CONTROL`), strings.Count(log, `"REMOVE_ACCESS_CONTROL`); created == 0 || deleted != created {
-		t.Errorf("%d ACLs were created and %d deleted, want all to be deleted", created, deleted)
+		t.Errorf("got %d created and %d deleted ACLs, want all deleted", created, deleted)
 	}
 }
 
@@ -113,7 +113,7 @@ func TestRoles_ChangedAfterLostElection_Soak(t *testing.T) {
 	step(t, "voter becomes a broker only", func(t *testing.T) {
 		k.declare(t, combined+", voters: [kraft-1, kraft-2]")
 		on(t, k.machines[2], loseElection)
-		wantOnlyRestarted(t, k.project, kraftStack, k.machines, "kraft-3")
+		wantOnlyRestarted(t, k.project, "kraft-3")
 		t.Log(k.mustOps(t, 0, "runs", "show", "last", "--stack", kraftStack).stdout)
 		wantAll(t, on(t, k.machines[2], "cat /etc/weir/kafka/server.properties"), "\nprocess.roles=broker\n")
 		wantNone(t, k.mustOps(t, 0, "status", "--stack", kraftStack).stdout, "unfinished change")

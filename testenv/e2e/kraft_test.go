@@ -29,57 +29,28 @@ const kraftConfig = `config:
       - {name: popularity, kind: popularity, machine: kraft-2, topic: user-behavior-topic}
 `
 
-// kraft is the project and machines of kraftStack.
+// kraft is the project of kraftStack, with the addresses of its brokers.
 type kraft struct {
 	project
-	machines []testenv.Machine
-	brokers  []string
+	brokers []string
+}
+
+// kraftFile returns the stack file. version may be followed by other keys of the kafka section. settings are extra
+// broker settings, each followed by a comma.
+func kraftFile(version string, settings ...string) string {
+	release, _, _ := strings.Cut(version, ",")
+	return strings.NewReplacer("VERSION", version, "RELEASE", release, "SETTINGS", strings.Join(settings, "")).Replace(kraftConfig)
 }
 
 // newKraft writes the stack file. The machines are removed when the test ends.
 func newKraft(t *testing.T, version string) kraft {
 	t.Helper()
-	k := kraft{project: newTestProject(t)}
-	for i := range 3 {
-		k.machines = append(k.machines, testenv.Machine{Stack: kraftStack, Name: fmt.Sprintf("kraft-%d", i+1)})
+	k := kraft{project: newProject(t, kraftStack).withContainers(t, "kraft-", 3)}
+	for i := range k.machines {
 		k.brokers = append(k.brokers, fmt.Sprintf("172.30.98.%d:9092", 11+i))
 	}
-	if _, err := testenv.Sweep(t.Context(), kraftStack); err != nil { // clean up after a killed run
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if _, err := testenv.Sweep(cleanupContext(t), kraftStack); err != nil {
-			t.Error(err)
-		}
-	})
-	k.declare(t, version)
+	k.setFile(t, kraftFile(version))
 	return k
-}
-
-// declare writes the stack file. version may be followed by other keys of the kafka section. settings are extra
-// broker settings, each followed by a comma.
-func (k kraft) declare(t *testing.T, version string, settings ...string) {
-	t.Helper()
-	release, _, _ := strings.Cut(version, ",")
-	if err := k.write(kraftStack, strings.NewReplacer("VERSION", version, "RELEASE", release, "SETTINGS", strings.Join(settings, "")).Replace(kraftConfig)); err != nil {
-		t.Fatal(err)
-	}
-}
-
-// up runs `ops up` and returns its output.
-func (k kraft) up(t *testing.T, args ...string) string {
-	t.Helper()
-	return k.mustOps(t, 0, append([]string{"up", "--stack", kraftStack}, args...)...).stdout
-}
-
-// processes returns the brokers' PIDs.
-func (k kraft) processes(t *testing.T) []string {
-	t.Helper()
-	var all []string
-	for _, m := range k.machines {
-		all = append(all, strings.TrimSpace(on(t, m, "systemctl show --property=MainPID --value weir-kafka.service")))
-	}
-	return all
 }
 
 // formatted reports whether any broker's log directory has been formatted.
@@ -95,10 +66,8 @@ func (k kraft) formatted(ctx context.Context) bool {
 func testKRaft_Lifecycle(t *testing.T) {
 	k := newKraft(t, "4.4.0, tls: {}")
 	step(t, "interrupted install", func(t *testing.T) {
-		if err := killUpWhen(t, k.project, kraftStack, k.formatted); err != nil {
-			t.Fatal(err)
-		}
-		wantNone(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--no-verify").all(), "feature levels")
+		k.killWhen(t, k.formatted, "up")
+		wantNone(t, k.mustOps(t, 0, "up", "--no-verify").all(), "feature levels")
 		k.wantFeatureTable(t, "4.4.0")
 	})
 	l := startLoad(t, "lived", k.brokers)
@@ -106,24 +75,24 @@ func testKRaft_Lifecycle(t *testing.T) {
 
 	step(t, "drift", func(t *testing.T) {
 		on(t, k.machines[2], "echo num.io.threads=3 >>/etc/weir/kafka/server.properties")
-		wantAll(t, k.mustOps(t, 10, "drift", "--stack", kraftStack).stdout, "kraft-3", "num.io.threads=3")
+		wantAll(t, k.mustOps(t, 10, "drift").stdout, "kraft-3", "num.io.threads=3")
 	})
 
 	step(t, "cluster-wide setting", func(t *testing.T) {
 		// In Kafka 4, min.insync.replicas is a cluster-wide dynamic config, so the properties file cannot change it
 		// on a running cluster.
-		k.declare(t, "4.4.0, tls: {}", "min.insync.replicas: 1, ")
-		before := k.processes(t)
-		k.up(t, "--no-verify")
+		k.setFile(t, kraftFile("4.4.0, tls: {}", "min.insync.replicas: 1, "))
+		before := k.mainPIDs(t, kafkaUnit)
+		k.mustOps(t, 0, "up", "--no-verify")
 		for id := range k.machines {
-			r := k.mustOps(t, 0, "config", "get", "broker", fmt.Sprint(id), "min.insync.replicas", "--stack", kraftStack)
+			r := k.mustOps(t, 0, "config", "get", "broker", fmt.Sprint(id), "min.insync.replicas")
 			wantAll(t, strings.Join(strings.Fields(r.stdout), " "), "min.insync.replicas 1 ")
 		}
-		if after := k.processes(t); !slices.Equal(after[:2], before[:2]) || after[2] == before[2] {
-			t.Errorf("processes are %v, were %v; want that of kraft-3 alone to be another: brokers take the setting while they run", after, before)
+		if after := k.mainPIDs(t, kafkaUnit); !slices.Equal(after[:2], before[:2]) || after[2] == before[2] {
+			t.Errorf("got PIDs %v after %v, want a restart only on kraft-3, because the setting is dynamic", after, before)
 		}
-		k.wantReceipt(t, kraftStack)
-		k.mustOps(t, 0, "drift", "--stack", kraftStack)
+		k.wantReceipt(t)
+		k.mustOps(t, 0, "drift")
 	})
 
 	step(t, "lost machine", func(t *testing.T) {
@@ -132,8 +101,8 @@ func testKRaft_Lifecycle(t *testing.T) {
 		if err := testenv.Remove(t.Context(), kraftStack, "kraft-3"); err != nil {
 			t.Fatal(err)
 		}
-		k.declare(t, "4.4.0, tls: {}", "min.insync.replicas: 1, queued.max.requests: 400, ")
-		wantAll(t, k.up(t), "cluster "+kraftStack+" is healthy")
+		k.setFile(t, kraftFile("4.4.0, tls: {}", "min.insync.replicas: 1, queued.max.requests: 400, "))
+		wantAll(t, k.mustOps(t, 0, "up").stdout, "cluster "+kraftStack+" is healthy")
 	})
 
 	const settings = "min.insync.replicas: 1, queued.max.requests: 400, "
@@ -141,8 +110,8 @@ func testKRaft_Lifecycle(t *testing.T) {
 	step(t, "new log directory", func(t *testing.T) {
 		// Kafka does not start with an unformatted log directory, so a new disk must be formatted first. The same
 		// rolling restart adds the plugin for the last steps.
-		k.declare(t, twoDisks+", plugins: ["+quotaPlugin+"]", settings, quotaSettings(k.brokers[0]))
-		k.up(t, "--no-verify")
+		k.setFile(t, kraftFile(twoDisks+", plugins: ["+quotaPlugin+"]", settings, quotaSettings(k.brokers[0])))
+		k.mustOps(t, 0, "up", "--no-verify")
 		for _, m := range k.machines {
 			wantAll(t, on(t, m, "cat /var/lib/weir/second/meta.properties"), "cluster.id=")
 		}
@@ -157,13 +126,13 @@ func testKRaft_Lifecycle(t *testing.T) {
 			return replicas
 		}
 		had := second()
-		wantAll(t, k.mustOps(t, 0, "disk", "balance", "--yes", "--stack", kraftStack).stdout, "/var/lib/weir/second", " complete: moved ")
+		wantAll(t, k.mustOps(t, 0, "disk", "balance", "--yes").stdout, "/var/lib/weir/second", " complete: moved ")
 		for i, n := range second() {
 			if n <= had[i] {
-				t.Errorf("%s has %d replicas on its second disk, and had %d before they were balanced", k.machines[i].Name, n, had[i])
+				t.Errorf("%s: got %d replicas on the second disk, want more than %d", k.machines[i].Name, n, had[i])
 			}
 		}
-		wantAll(t, k.mustOps(t, 0, "config", "get", "broker", "0", adminapi.DiskRate, "--stack", kraftStack).stdout, "default")
+		wantAll(t, k.mustOps(t, 0, "config", "get", "broker", "0", adminapi.DiskRate).stdout, "default")
 	})
 
 	l.finish(t)
@@ -171,7 +140,7 @@ func testKRaft_Lifecycle(t *testing.T) {
 	step(t, "plugin", func(t *testing.T) { wantThrottled(t, k.brokers, "throttled", true) })
 
 	step(t, "plugin that is still in use", func(t *testing.T) {
-		k.declare(t, twoDisks, settings, quotaSettings(k.brokers[0]))
-		k.wantRefused(t, kraftStack, "client.quota.callback.class: class "+quotaCallback+" was not found")
+		k.setFile(t, kraftFile(twoDisks, settings, quotaSettings(k.brokers[0])))
+		k.wantRefused(t, "client.quota.callback.class: class "+quotaCallback+" was not found")
 	})
 }

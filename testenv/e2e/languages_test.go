@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"weir/infra/stack"
-	"weir/testenv"
 )
 
 const (
@@ -17,11 +16,7 @@ const (
 
 // withPackage installs weir's package and the Pulumi CLI next to the examples.
 func withPackage(t *testing.T) guest {
-	t.Cleanup(func() {
-		if _, err := testenv.Sweep(cleanupContext(t), exampleStack); err != nil {
-			t.Error(err)
-		}
-	})
+	cleanUpContainers(t, exampleStack)
 	g := newGuest(t)
 	g.must(t, 0, `WEIR_FORMATS=tar.gz "$REPO/.ci/tools/package/package.sh" dist "linux-$(go env GOARCH)"
 tar -xzf dist/weir-*.tar.gz --strip-components 1

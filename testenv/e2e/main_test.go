@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"flag"
@@ -93,7 +92,8 @@ func run(m *testing.M) int {
 		if keptProject == "" {
 			defer os.RemoveAll(dir)
 		}
-		shared.project, err = newProject(dir)
+		shared.project, err = projectIn(dir)
+		shared.project = shared.forStack(stackName).namingContainers("weir-", 3)
 	}
 	if err == nil {
 		err = sweep(ctx) // clean up after a killed run
@@ -120,7 +120,7 @@ func lockStacks() error {
 			err = syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 		}
 		if err != nil {
-			return fmt.Errorf("another run has the machines of stack %s (WEIR_E2E_STACK and WEIR_E2E_BARE name others): %w", stack, err)
+			return fmt.Errorf("another run is using stack %s; set WEIR_E2E_STACK and WEIR_E2E_BARE to other names: %w", stack, err)
 		}
 		locks = append(locks, file)
 	}
@@ -166,7 +166,7 @@ func cluster(t *testing.T) project {
 			t.Log(missing)
 		}
 	}()
-	eventually(t, "every broker is at work and in sync, as the test before should have left them", func() bool {
+	eventually(t, "all brokers are running and in sync after the previous scenario", func() bool {
 		missing = inSync(brokers)
 		return missing == nil
 	})
@@ -198,7 +198,7 @@ func elect(t *testing.T, brokers []string) {
 	if _, err := admin.ElectLeaders(sarama.PreferredElection, partitions); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "every partition is led as it should be", func() bool { return len(unpreferred(t, brokers)) == 0 })
+	eventually(t, "every partition has its preferred leader", func() bool { return len(unpreferred(t, brokers)) == 0 })
 }
 
 // inSync returns an error unless every broker knows all the others and no partition is under-replicated. It
@@ -221,7 +221,7 @@ func checkBrokerMetadata(broker string, count int) error {
 	}
 	defer client.Close()
 	if n := len(client.Brokers()); n != count {
-		return fmt.Errorf("it knows %d brokers of %d", n, count)
+		return fmt.Errorf("got %d brokers, want %d", n, count)
 	}
 	topics, err := client.Topics()
 	if err != nil {
@@ -242,7 +242,7 @@ func checkBrokerMetadata(broker string, count int) error {
 				return err
 			}
 			if len(synced) < len(replicas) {
-				return fmt.Errorf("of %s-%d the replicas %v are in sync, of %v", topic, partition, synced, replicas)
+				return fmt.Errorf("%s-%d: got ISR %v, want %v", topic, partition, synced, replicas)
 			}
 		}
 	}
@@ -251,7 +251,7 @@ func checkBrokerMetadata(broker string, count int) error {
 
 func bringUp(t *testing.T) error {
 	p := shared.project
-	if err := p.write(stackName, stackConfig); err != nil {
+	if err := p.writeFile(stackConfig); err != nil {
 		return err
 	}
 	if keptProject == "" {
@@ -260,51 +260,19 @@ func bringUp(t *testing.T) error {
 			out, err := machine("weir-2").Exec(ctx, "ls", "/etc/weir")
 			return err == nil && strings.Contains(out, "kafka")
 		}
-		if err := killUpWhen(t, p, stackName, begun); err != nil {
+		if err := killOpsWhen(t, p, begun, "up"); err != nil {
 			return err
 		}
 	}
-	r, err := p.ops(context.WithoutCancel(t.Context()), "up", "--stack", stackName)
+	r, err := p.ops(context.WithoutCancel(t.Context()), "up")
 	if err != nil {
 		return err
 	}
 	if r.code != 0 {
-		return fmt.Errorf("ops up: exit code %d\n%s", r.code, r.all())
+		return fmt.Errorf("ops up: got exit code %d, want 0\n%s", r.code, r.all())
 	}
-	t.Logf("ops up said:\n%s", r.stdout)
+	t.Logf("ops up:\n%s", r.stdout)
 	return nil
-}
-
-// killUpWhen starts ops up and kills it, along with all its child processes, as soon as when returns true.
-func killUpWhen(t *testing.T, p project, stack string, when func(context.Context) bool, args ...string) error {
-	return killOpsWhen(t, p, when, append([]string{"up", "--stack", stack}, args...)...)
-}
-
-// killOpsWhen is like killUpWhen for any command.
-func killOpsWhen(t *testing.T, p project, when func(context.Context) bool, args ...string) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), opsTimeout)
-	defer cancel()
-	cmd := p.command(ctx, args...)
-	var output bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &output, &output
-	if err := cmd.Start(); err != nil {
-		return err
-	}
-	ended := make(chan error, 1)
-	go func() { ended <- cmd.Wait() }()
-	for {
-		select {
-		case err := <-ended:
-			return fmt.Errorf("ops %s ended before it could be killed: %v\n%s", args[0], err, output.String())
-		case <-time.After(200 * time.Millisecond):
-		}
-		if when(ctx) {
-			err := p.killAll()
-			<-ended
-			t.Logf("killed ops %s:\n%s", strings.Join(args, " "), output.String())
-			return err
-		}
-	}
 }
 
 // machine returns a handle to a machine of the shared cluster, for manipulating it through Docker.

@@ -83,8 +83,8 @@ func TestManual_YAMLSnippetsPreview_Soak(t *testing.T) {
 			count++
 			t.Run(fmt.Sprintf("%s block %d", filepath.Base(page), i+1), func(t *testing.T) {
 				s := withYAMLHost(t, inProject(t, "e2e-snippets", map[string]string{"Pulumi.yaml": programWith(block[2])}))
-				s.must(t, 0, "ssh-keygen -q -t ed25519 -N '' -f key && pulumi stack init "+s.stack)
-				wantAll(t, s.must(t, 0, "pulumi preview").stdout, "to create")
+				s.shell(t, 0, "ssh-keygen -q -t ed25519 -N '' -f key && pulumi stack init "+s.stack)
+				wantAll(t, s.shell(t, 0, "pulumi preview").stdout, "to create")
 			})
 		}
 	}

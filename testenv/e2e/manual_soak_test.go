@@ -20,17 +20,17 @@ func TestManual_GoExampleRuns_Soak(t *testing.T) {
 		"Pulumi.yaml":               "name: ours\nruntime: go\nplugins: {providers: [{name: weir, path: /usr/lib/weir}]}\n",
 		"Pulumi." + stack + ".yaml": repairedStackFile(),
 	})
-	s.must(t, 0, "go mod init ours && go mod edit -require weir@v0.0.0 -replace weir="+repositoryOf(t)+" && go mod tidy")
-	s.must(t, 0, "pulumi stack init "+stack)
-	wantAll(t, s.must(t, 0, "pulumi up --yes").stdout, "team", "orders")
-	wantAll(t, s.p.mustOps(t, 0, "status", "--stack", stack).stdout, "k-1")
+	s.shell(t, 0, "go mod init ours && go mod edit -require weir@v0.0.0 -replace weir="+repositoryOf(t)+" && go mod tidy")
+	s.shell(t, 0, "pulumi stack init "+stack)
+	wantAll(t, s.shell(t, 0, "pulumi up --yes").stdout, "team", "orders")
+	wantAll(t, s.mustOps(t, 0, "status", "--stack", stack).stdout, "k-1")
 	for _, command := range []string{"preview", "up", "down"} {
-		refused := s.p.mustOps(t, 1, command, "--stack", stack)
+		refused := s.mustOps(t, 1, command, "--stack", stack)
 		wantAll(t, refused.stderr, "items from another Pulumi program", "output team", "no changes were made")
 	}
 	wantRepairable(t, s)
-	s.must(t, 0, "pulumi up --yes --expect-no-changes")
-	s.must(t, 0, "pulumi destroy --yes")
+	s.shell(t, 0, "pulumi up --yes --expect-no-changes")
+	s.shell(t, 0, "pulumi destroy --yes")
 }
 
 // yamlHost builds Pulumi's YAML language host, which is normally bundled with Pulumi releases, and returns its
@@ -46,7 +46,7 @@ var yamlHost = sync.OnceValues(func() (string, error) {
 })
 
 // withYAMLHost returns a shell in which the Pulumi CLI can run YAML programs.
-func withYAMLHost(t *testing.T, s shell) shell {
+func withYAMLHost(t *testing.T, s project) project {
 	t.Helper()
 	if _, err := exec.LookPath("pulumi-language-yaml"); err == nil {
 		return s
@@ -55,7 +55,7 @@ func withYAMLHost(t *testing.T, s shell) shell {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.path = dir + string(os.PathListSeparator) + s.path
+	t.Setenv("PATH", dir+string(os.PathListSeparator)+os.Getenv("PATH"))
 	return s
 }
 
@@ -63,11 +63,11 @@ func TestManual_YAMLExampleRuns_Soak(t *testing.T) {
 	const stack = "lab"
 	s := inProject(t, stack, map[string]string{"Pulumi.yaml": fromManual(t, "pulumi.md", "yaml"), "Pulumi.lab.yaml": "config: {}\n"})
 	s = withYAMLHost(t, s)
-	s.must(t, 0, "pulumi stack init "+stack)
-	s.must(t, 0, "pulumi up --yes")
+	s.shell(t, 0, "pulumi stack init "+stack)
+	s.shell(t, 0, "pulumi up --yes")
 	wantAll(t, on(t, testenv.Machine{Stack: stack, Name: "one"}, "cat /etc/weir/kafka/server.properties"), "log.retention.hours=24")
-	wantAll(t, s.p.mustOps(t, 0, "status", "--stack", stack).stdout, "4.4.0")
-	wantAll(t, s.p.mustOps(t, 0, "verify", "--exit-when-healthy", "--stack", stack).stdout, "is healthy")
-	s.must(t, 0, "pulumi up --yes --expect-no-changes")
-	s.must(t, 0, "pulumi destroy --yes")
+	wantAll(t, s.mustOps(t, 0, "status", "--stack", stack).stdout, "4.4.0")
+	wantAll(t, s.mustOps(t, 0, "verify", "--exit-when-healthy", "--stack", stack).stdout, "is healthy")
+	s.shell(t, 0, "pulumi up --yes --expect-no-changes")
+	s.shell(t, 0, "pulumi destroy --yes")
 }

@@ -6,8 +6,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-
-	"weir/testenv"
 )
 
 // fromManual returns the first code block in the given language from a page of the manual.
@@ -19,30 +17,15 @@ func fromManual(t *testing.T, page, language string) string {
 	}
 	found := regexp.MustCompile("(?s)```" + language + "\n(.*?)```").FindSubmatch(text)
 	if found == nil {
-		t.Fatalf("%s has no program in %s", page, language)
+		t.Fatalf("%s: got no code block, want one in %s", page, language)
 	}
 	return string(found[1])
 }
 
-// inProject creates a standalone Pulumi project with the given files and returns a shell in it.
-func inProject(t *testing.T, stack string, files map[string]string) shell {
+// inProject creates a standalone Pulumi project with the given files.
+func inProject(t *testing.T, stack string, files map[string]string) project {
 	t.Helper()
-	p, err := newProject(t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir, err := languageHost()
-	if err != nil {
-		t.Fatal(err)
-	}
-	sweep := func() {
-		if _, err := testenv.Sweep(cleanupContext(t), stack); err != nil {
-			t.Error(err)
-		}
-	}
-	sweep() // clean up after a killed run
-	t.Cleanup(sweep)
-	s := shell{p, stack, dir + string(os.PathListSeparator) + os.Getenv("PATH")}
+	s := newProject(t, stack).withContainers(t, "k-", 0)
 	for name, text := range files {
 		s.save(t, name, text)
 	}
@@ -50,9 +33,9 @@ func inProject(t *testing.T, stack string, files map[string]string) shell {
 }
 
 // save writes a file of the project, with the manual's path to weir replaced by the checkout's path.
-func (s shell) save(t *testing.T, name, text string) {
+func (s project) save(t *testing.T, name, text string) {
 	t.Helper()
-	if err := os.WriteFile(filepath.Join(s.p.dir, name), []byte(strings.ReplaceAll(text, installedProvider, filepath.Join(repositoryOf(t), "bin"))), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(s.dir, name), []byte(strings.ReplaceAll(text, installedProvider, filepath.Join(repositoryOf(t), "bin"))), 0o600); err != nil {
 		t.Fatal(err)
 	}
 }

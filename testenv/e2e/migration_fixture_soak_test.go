@@ -80,7 +80,7 @@ func (m migratingCluster) migrate(t *testing.T) {
 	m.declare(t, "kraft")
 	wantAll(t, m.mustOps(t, 0, "preview", "--stack", migrateStack).stdout, "start a KRaft controller on each broker's machine", "to migrate the metadata", "you can roll back")
 	wantAll(t, m.up(t, "--yes"), "cluster "+migrateStack+" is healthy", "can stay unfinalized indefinitely")
-	m.wantReceipt(t, migrateStack)
+	m.forStack(migrateStack).wantReceipt(t)
 	m.wantNoChanges(t)
 	wantAll(t, m.mustOps(t, 0, "migrate", "--stack", migrateStack).stdout, "KRaft, dual-write mode (rollback possible)")
 }

@@ -2,10 +2,7 @@ package e2e
 
 import (
 	"maps"
-	"os"
 	"testing"
-
-	"gopkg.in/yaml.v3"
 )
 
 // migrateToKRaft migrates the adopted cluster to KRaft and removes ZooKeeper.
@@ -21,8 +18,8 @@ func migrateToKRaft(t *testing.T, p project) {
 // editAndUp edits the adopted stack's file, runs ops up, and checks that the output contains want.
 func editAndUp(t *testing.T, p project, want string, change func(cluster, kafka map[string]any), flags ...string) {
 	t.Helper()
-	editStackFile(t, p, adoptStack, change)
-	wantAll(t, p.mustOps(t, 0, append([]string{"up", "--stack", adoptStack}, flags...)...).all(), want)
+	p.editCluster(t, change)
+	wantAll(t, p.mustOps(t, 0, append([]string{"up"}, flags...)...).all(), want)
 }
 
 func merged(all ...map[string]any) map[string]any {
@@ -31,26 +28,4 @@ func merged(all ...map[string]any) map[string]any {
 		maps.Copy(one, m)
 	}
 	return one
-}
-
-// editStackFile parses a stack file, applies change and writes it back.
-func editStackFile(t *testing.T, p project, stack string, change func(cluster, kafka map[string]any)) {
-	t.Helper()
-	file := p.dir + "/Pulumi." + stack + ".yaml"
-	text, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var all map[string]any
-	if err := yaml.Unmarshal(text, &all); err != nil {
-		t.Fatal(err)
-	}
-	cluster := all["config"].(map[string]any)["weir:cluster"].(map[string]any)
-	change(cluster, cluster["kafka"].(map[string]any))
-	if text, err = yaml.Marshal(all); err == nil {
-		err = os.WriteFile(file, text, 0o600)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
 }

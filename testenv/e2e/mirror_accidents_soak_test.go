@@ -19,7 +19,7 @@ func TestMirror_Accidents_Soak(t *testing.T) { newMirrorLab(t).accidents(t) }
 func (m *mirrorLab) accidents(t *testing.T) {
 	written, resumeFile := time.Now(), filepath.Join(t.TempDir(), "compared.json")
 	status := func(t *testing.T, code int) string {
-		out := m.next.run(t, code, "mirror", "status", "--require-safe", "--resume-file", resumeFile).stdout
+		out := m.next.mustOps(t, code, "mirror", "status", "--require-safe", "--resume-file", resumeFile).stdout
 		t.Log(out)
 		return out
 	}
@@ -27,9 +27,9 @@ func (m *mirrorLab) accidents(t *testing.T) {
 		m.createAccidentTopics(t, written)
 		m.next.up(t, 0, m.with(m.all()))
 		m.awaitSafe(t)
-		wantAll(t, m.next.run(t, 1, "connector", "reset", "mirror.old.topics", "--yes").all(), "mirror recopy")
+		wantAll(t, m.next.mustOps(t, 1, "connector", "reset", "mirror.old.topics", "--yes").all(), "mirror recopy")
 		status(t, 0)
-		wantAll(t, m.next.run(t, 0, "mirror", "verify", "--resume-file", resumeFile).stdout, "equal (resumed)")
+		wantAll(t, m.next.mustOps(t, 0, "mirror", "verify", "--resume-file", resumeFile).stdout, "equal (resumed)")
 	})
 	t.Run("settings and members", func(t *testing.T) {
 		defer m.source.join(t, "g-new", "m-doubled")()
@@ -46,21 +46,21 @@ func (m *mirrorLab) accidents(t *testing.T) {
 		wantAll(t, out, "offset 0 of m-prices-0 in the source is missing", "offset 10 of m-limited-0 in the source is missing",
 			"m-doubled-0 in this cluster is a duplicate", "m-local-0 in this cluster was not written by the mirror")
 		wantNone(t, out, "m-full-0")
-		wantAll(t, m.next.run(t, 0, "mirror", "status", "--no-compare").stdout, "caught up; the records were not compared")
-		wantAll(t, m.next.run(t, 10, "mirror", "verify", "--topic", "m-accounts").stdout, "a tombstone that expired")
+		wantAll(t, m.next.mustOps(t, 0, "mirror", "status", "--no-compare").stdout, "caught up; the records were not compared")
+		wantAll(t, m.next.mustOps(t, 10, "mirror", "verify", "--topic", "m-accounts").stdout, "a tombstone that expired")
 	})
 	step(t, "repair", func(t *testing.T) {
-		wantAll(t, m.next.run(t, 1, "mirror", "recopy", "old", "m-local", "--yes").all(), "may have records that mirror old did not write")
+		wantAll(t, m.next.mustOps(t, 1, "mirror", "recopy", "old", "m-local", "--yes").all(), "may have records that mirror old did not write")
 		for _, topic := range []string{"m-local", "m-doubled", "m-limited", "m-full"} {
 			m.source.delete(t, topic)
 			m.target.delete(t, topic)
 		}
-		m.next.run(t, 0, "mirror", "recopy", "old", "m-accounts", "--yes")
-		m.next.run(t, 0, "mirror", "recopy", "old", "m-prices", "--yes")
+		m.next.mustOps(t, 0, "mirror", "recopy", "old", "m-accounts", "--yes")
+		m.next.mustOps(t, 0, "mirror", "recopy", "old", "m-prices", "--yes")
 		m.awaitSafe(t)
 		m.wantEqual(t, "m-prices", 30_000)
 		if slices.Contains(m.copied(t, "m-accounts", 0), "1500") {
-			t.Error("the copy still has the deleted key")
+			t.Error("got the deleted key in the copy, want it removed")
 		}
 	})
 }
@@ -84,7 +84,7 @@ func (m *mirrorLab) createAccidentTopics(t *testing.T, written time.Time) {
 }
 
 func (m *mirrorLab) damageCopies(t *testing.T, written time.Time) {
-	m.next.run(t, 0, "connector", "pause", "mirror.old.topics")
+	m.next.mustOps(t, 0, "connector", "pause", "mirror.old.topics")
 	m.target.send(t, at(written, keyed(numbers("m-doubled", 1, 3000))))
 	m.target.transact(t, keyed(numbers("m-local", -1, -1)), true)
 	m.source.send(t, keyed(numbers("m-local", 3001, 3100)))
@@ -96,5 +96,5 @@ func (m *mirrorLab) damageCopies(t *testing.T, written time.Time) {
 		check(t, m.target.admin.DeleteRecords(topic, map[int32]int64{0: 500}))
 	}
 	m.expireTombstone(t, "m-accounts", "1500", func() { m.source.send(t, keyed(numbers("m-accounts", 3001, 3001))) })
-	m.next.run(t, 0, "connector", "resume", "mirror.old.topics")
+	m.next.mustOps(t, 0, "connector", "resume", "mirror.old.topics")
 }

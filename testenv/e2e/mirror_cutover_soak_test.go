@@ -38,12 +38,12 @@ func TestMirror_ToolsAndCutover_Soak(t *testing.T) {
 	t.Run("overwritten timestamps", m.overwrittenTimestamps)
 	t.Run("tools after an upload", func(t *testing.T) {
 		on(t, m.next.machines[0], ": >/opt/weir/connect/current/stray")
-		m.next.run(t, 0, "up", "--yes", "--no-verify")
+		m.next.mustOps(t, 0, "up", "--yes", "--no-verify")
 		on(t, m.next.machines[0], "cd /opt/weir/connect/current; test ! -e stray; bin/kafka-configs.sh --version; bin/kafka-share-groups.sh --version")
 	})
 	t.Run("roll", func(t *testing.T) {
-		m.next.run(t, 0, "roll", "--yes")
-		m.next.run(t, 0, "drift")
+		m.next.mustOps(t, 0, "roll", "--yes")
+		m.next.mustOps(t, 0, "drift")
 	})
 }
 
@@ -58,27 +58,27 @@ done`
 	wantAll(t, on(t, next, tools+"kafka-configs.sh --version 2>&1 || true"), "Could not find or load main class")
 	for _, s := range []sshStack{m.old, m.next} {
 		s.usePrograms(t, filepath.Join(repositoryOf(t), "bin"))
-		s.run(t, 0, "drift")
+		s.mustOps(t, 0, "drift")
 	}
 	on(t, old, "echo exit >>"+tools+"kafka-topics.sh; rm "+tools+"zookeeper-shell.sh") // ZooKeeper and the broker share this release
-	wantAll(t, m.old.run(t, 10, "drift").stdout, "kafka-topics.sh", "zookeeper-shell.sh")
+	wantAll(t, m.old.mustOps(t, 10, "drift").stdout, "kafka-topics.sh", "zookeeper-shell.sh")
 	for _, s := range []sshStack{m.old, m.next} {
-		t.Log(s.run(t, 0, "up", "--yes", "--no-verify").all())
-		s.run(t, 0, "drift")
+		t.Log(s.mustOps(t, 0, "up", "--yes", "--no-verify").all())
+		s.mustOps(t, 0, "drift")
 		on(t, s.machines[0], checkFingerprints)
 	}
 	wantAll(t, on(t, old, tools+"zookeeper-shell.sh "+old.Address+":2181 ls /"), "brokers")
 	wantAll(t, on(t, next, tools+"kafka-configs.sh --describe --all --broker 0"+bootstrap), "log.cleaner.dedupe.buffer.size=4194304")
 	on(t, next, tools+"kafka-share-groups.sh --list"+bootstrap+"; test -x /opt/weir/connect/current/bin/kafka-share-groups.sh")
 	if after := m.old.pids(t, units) + m.next.pids(t, units); after != before {
-		t.Errorf("the servers' processes are %q, were %q", strings.Fields(after), strings.Fields(before))
+		t.Errorf("got PIDs %q, want %q", strings.Fields(after), strings.Fields(before))
 	}
 	t.Logf("the servers' processes are still %q", strings.Fields(before))
 }
 
 func (m *mirrorLab) status(t *testing.T, code int, flags ...string) string {
 	t.Helper()
-	out := m.next.run(t, code, append([]string{"mirror", "status", "--require-safe"}, flags...)...).stdout
+	out := m.next.mustOps(t, code, append([]string{"mirror", "status", "--require-safe"}, flags...)...).stdout
 	t.Log(out)
 	return out
 }
@@ -92,9 +92,9 @@ func (m *mirrorLab) offsetOnlyInTarget(t *testing.T) {
 	out := m.status(t, 10)
 	for _, group := range groups {
 		wantAll(t, out, "offsets of "+group+" in this cluster are ahead of the source in m-second", group+" --topic m-second --to-earliest")
-		m.next.run(t, 0, "group", "reset", group, "--topic", "m-second", "--to-earliest", "--yes")
+		m.next.mustOps(t, 0, "group", "reset", group, "--topic", "m-second", "--to-earliest", "--yes")
 		if unread := kcatValues(t, "m-second", m.target.committed(t, group, "m-second"), "-b", m.target.brokers[0]); len(unread) != 500 {
-			t.Errorf("after the reset, %s would read %d of 500 records", group, len(unread))
+			t.Errorf("group %s after the reset: got %d unread records, want 500", group, len(unread))
 		}
 	}
 	m.status(t, 0)
@@ -107,7 +107,7 @@ func (m *mirrorLab) assignedConsumer(t *testing.T) {
 	go func() {
 		defer close(outputs)
 		for range cap(outputs) {
-			r, _ := m.next.ops(t.Context(), "mirror", "status", "--require-safe", "--stack", m.next.name) // a failure leaves no output
+			r, _ := m.next.ops(t.Context(), "mirror", "status", "--require-safe", "--stack", m.next.stack) // a failure leaves no output
 			outputs <- r
 		}
 	}()
@@ -129,7 +129,7 @@ func (m *mirrorLab) assignedConsumer(t *testing.T) {
 
 func (m *mirrorLab) harmfulSettingInvalidatesResumeFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "compared.json")
-	m.next.run(t, 0, "mirror", "verify", "--resume-file", path)
+	m.next.mustOps(t, 0, "mirror", "verify", "--resume-file", path)
 	wantAll(t, string(must(os.ReadFile(path))(t)), "m-first-0", "m-second-0")
 	m.target.alter(t, "m-first", "cleanup.policy", "compact")
 	defer m.target.alter(t, "m-first", "cleanup.policy", "delete")
@@ -145,13 +145,13 @@ func (m *mirrorLab) overwrittenTimestamps(t *testing.T) {
 	m.source.create(t, "m-time", 1)
 	m.source.send(t, at(time.Now().Add(-72*time.Hour), keyed(numbers("m-time", 1, 1000))))
 	m.awaitBlockers(t, "topic m-time has message.timestamp.type=LogAppendTime")
-	wantAll(t, m.next.run(t, 10, "mirror", "verify", "--topic", "m-time").stdout, changed)
-	m.next.run(t, 0, "topic", "alter", "m-time", "--config", "message.timestamp.type=CreateTime", "--yes")
+	wantAll(t, m.next.mustOps(t, 10, "mirror", "verify", "--topic", "m-time").stdout, changed)
+	m.next.mustOps(t, 0, "topic", "alter", "m-time", "--config", "message.timestamp.type=CreateTime", "--yes")
 	wantAll(t, m.status(t, 10), changed, "mirror recopy")
-	m.next.run(t, 0, "mirror", "recopy", "old", "m-time", "--yes")
+	m.next.mustOps(t, 0, "mirror", "recopy", "old", "m-time", "--yes")
 	m.awaitSafe(t)
 	there, here := m.original(t, "m-time", 0, "-f", "%k:%T\n"), kcatValues(t, "m-time", 0, "-f", "%k:%T\n", "-b", m.target.brokers[0])
 	if len(there) != 1000 || !slices.Equal(there, here) {
-		t.Errorf("the keys and timestamps of the source's %d records differ from the copy's %d", len(there), len(here))
+		t.Errorf("got %d records in the source and %d in the copy, want 1000 with equal keys and timestamps", len(there), len(here))
 	}
 }

@@ -67,28 +67,28 @@ func (m *mirrorLab) ordinaryData(t *testing.T) {
 
 	wantAll(t, m.next.up(t, 1, m.with(m.all(), m.mirrorOf("twin", "topics: [m-ledger]"))), "the mirrors old and twin would both write to topic m-ledger")
 	m.next.declare(t, m.with(m.all()))
-	wantAll(t, m.next.run(t, 0, "preview").all(), "does not copy segment.bytes=100000 of m-segments")
+	wantAll(t, m.next.mustOps(t, 0, "preview").all(), "does not copy segment.bytes=100000 of m-segments")
 	m.next.up(t, 0, m.with(m.all()))
 	m.awaitSafe(t)
-	m.next.run(t, 0, "topic", "alter", "m-segments", "--config", "retention.ms=-1", "--yes")
+	m.next.mustOps(t, 0, "topic", "alter", "m-segments", "--config", "retention.ms=-1", "--yes")
 	m.source.alter(t, "m-bookings", "retention.ms", "8640000000")
-	m.next.run(t, 0, "connector", "restart", "mirror.old.topics")
+	m.next.mustOps(t, 0, "connector", "restart", "mirror.old.topics")
 	m.awaitSafe(t)
 	for topic, want := range map[string]string{"m-ledger": "7776000000", "m-segments": "-1", "m-declared": "17280000000", "m-bookings": "8640000000"} {
 		if got := m.target.setting(t, topic, "retention.ms"); got != want {
-			t.Errorf("%s has retention.ms=%s, want %s", topic, got, want)
+			t.Errorf("%s: got retention.ms=%s, want %s", topic, got, want)
 		}
 	}
 	for topic, count := range map[string]int{"m-ledger": 1000, "m-scans": 1, "m-bookings": 1, "m-device-heartbeats": 10, "m-segments": 10, "m-table": 100} {
 		m.wantEqual(t, topic, count)
 	}
 	m.source.send(t, numbers("m-declared", 1, 10))
-	m.next.run(t, 0, "mirror", "recopy", "old", "m-declared", "--yes")
+	m.next.mustOps(t, 0, "mirror", "recopy", "old", "m-declared", "--yes")
 	if got := m.target.setting(t, "m-declared", "retention.ms"); got != "17280000000" {
-		t.Errorf("the declared topic has retention.ms=%s after it was copied again", got)
+		t.Errorf("declared topic after another copy: got retention.ms=%s, want 17280000000", got)
 	}
 	m.awaitSafe(t)
-	wantAll(t, m.next.run(t, 0, "mirror", "verify").stdout, "equal by key", "the copies equal their source")
+	wantAll(t, m.next.mustOps(t, 0, "mirror", "verify").stdout, "equal by key", "the copies equal their source")
 }
 
 func (m *mirrorLab) falseVerdicts(t *testing.T) {
@@ -100,7 +100,7 @@ func (m *mirrorLab) falseVerdicts(t *testing.T) {
 	m.source.commit(t, "g-reader", "m-sparse", 1, 0)
 	m.next.up(t, 0, m.with(m.mirrorOf("old", `topics: ["m-.*", paymnts], groups: ["g-.*"]`)))
 	m.awaitBlockers(t, "matches paymnts", "3 partitions in the source and 6 in this cluster", "offsets of g-reader have not been translated in m-sparse-1")
-	m.next.run(t, 0, "group", "reset", "g-reader", "--topic", "m-sparse", "--to-earliest", "--yes")
+	m.next.mustOps(t, 0, "group", "reset", "g-reader", "--topic", "m-sparse", "--to-earliest", "--yes")
 	m.target.delete(t, "m-keyed")
 	m.next.up(t, 0, m.with(m.all()))
 	m.awaitSafe(t)
@@ -112,10 +112,10 @@ func (m *mirrorLab) twoWriters(t *testing.T) {
 	m.source.create(t, "m-stock", 1)
 	m.source.send(t, numbers("m-stock", 2001, 2010))
 	m.awaitBlockers(t, "m-stock is not copied: this cluster has a topic with that name and other records")
-	m.next.run(t, 0, "connector", "restart", "mirror.old.topics")
-	wantAll(t, m.next.run(t, 1, "mirror", "recopy", "old", "m-stock", "--yes").all(), "may have records that mirror old did not write")
+	m.next.mustOps(t, 0, "connector", "restart", "mirror.old.topics")
+	wantAll(t, m.next.mustOps(t, 1, "mirror", "recopy", "old", "m-stock", "--yes").all(), "may have records that mirror old did not write")
 	if n, retention := len(m.copied(t, "m-stock", 0)), m.target.setting(t, "m-stock", "retention.ms"); n != 1000 || retention != "-1" {
-		t.Errorf("the local topic has %d records and retention.ms=%s", n, retention)
+		t.Errorf("local topic: got %d records and retention.ms=%s, want 1000 and -1", n, retention)
 	}
 	m.target.delete(t, "m-stock")
 	m.awaitSafe(t)
@@ -124,8 +124,8 @@ func (m *mirrorLab) twoWriters(t *testing.T) {
 	m.target.send(t, numbers("m-stock", 1, 1))
 	m.awaitBlockers(t, "of m-stock-0 in this cluster is a duplicate, or was not written by the mirror")
 	m.source.send(t, numbers("m-stock", 2011, 2020)) // the local record is no longer the last one
-	wantAll(t, m.next.run(t, 10, "mirror", "verify", "--topic", "m-stock").stdout, "was not written by the mirror")
-	wantAll(t, m.next.run(t, 1, "mirror", "recopy", "old", "m-stock", "--yes").all(), "may have records that mirror old did not write")
+	wantAll(t, m.next.mustOps(t, 10, "mirror", "verify", "--topic", "m-stock").stdout, "was not written by the mirror")
+	wantAll(t, m.next.mustOps(t, 1, "mirror", "recopy", "old", "m-stock", "--yes").all(), "may have records that mirror old did not write")
 	m.source.delete(t, "m-stock")
 	m.awaitBlockers(t, "m-stock was deleted in the source")
 	m.target.delete(t, "m-stock")
@@ -142,11 +142,11 @@ func (m *mirrorLab) deletedCopy(t *testing.T) {
 	m.target.delete(t, "m-visits")
 	m.source.send(t, numbers("m-visits", 10001, 10001))
 	m.awaitBlockers(t, "the copy of m-visits was deleted")
-	m.next.run(t, 0, "mirror", "recopy", "old", "m-visits", "--yes")
+	m.next.mustOps(t, 0, "mirror", "recopy", "old", "m-visits", "--yes")
 	m.awaitSafe(t)
 	m.wantEqual(t, "m-visits", 10001)
 	if unread := m.copied(t, "m-visits", m.target.committed(t, "g-stats", "m-visits")); len(unread) < 1001 {
-		t.Errorf("the group would read %d of its 1001 unread records", len(unread))
+		t.Errorf("got %d unread records, want at least 1001", len(unread))
 	}
 }
 
@@ -156,20 +156,20 @@ func (m *mirrorLab) sourceGap(t *testing.T) {
 		m.source.send(t, numbers(topic, 1, 1000))
 	}
 	m.awaitSafe(t)
-	m.next.run(t, 0, "connector", "pause", "mirror.old.topics")
+	m.next.mustOps(t, 0, "connector", "pause", "mirror.old.topics")
 	m.source.delete(t, "m-recreated")
 	m.source.create(t, "m-recreated", 1)
 	m.source.send(t, append(numbers("m-recreated", 5001, 6500), numbers("m-trimmed", 7001, 8000)...))
 	check(t, m.source.admin.DeleteRecords("m-trimmed", map[int32]int64{0: 1500}))
-	m.next.run(t, 0, "connector", "resume", "mirror.old.topics")
+	m.next.mustOps(t, 0, "connector", "resume", "mirror.old.topics")
 	m.awaitBlockers(t, "m-recreated was recreated in the source", "the copy of m-trimmed-0 has a gap, because the source deleted the offsets 1000 to 1499")
-	m.next.run(t, 10, "mirror", "verify", "--topic", "m-trimmed")
-	wantAll(t, m.next.run(t, 10, "verify", "--only", "connect").all(), "m-trimmed-0 has a gap")
+	m.next.mustOps(t, 10, "mirror", "verify", "--topic", "m-trimmed")
+	wantAll(t, m.next.mustOps(t, 10, "verify", "--only", "connect").all(), "m-trimmed-0 has a gap")
 	eventuallyWithin(t, 2*time.Minute, "two blocked topics in the metrics", func() bool {
 		return strings.Contains(on(t, m.next.machines[0], "cat /run/weir-connect.prom"), `weir_connect_mirror_blocked_topics{mirror="old"} 2`)
 	})
-	m.next.run(t, 0, "mirror", "recopy", "old", "m-recreated", "--yes")
-	m.next.run(t, 0, "mirror", "accept-gap", "old", "m-trimmed", "--yes")
+	m.next.mustOps(t, 0, "mirror", "recopy", "old", "m-recreated", "--yes")
+	m.next.mustOps(t, 0, "mirror", "accept-gap", "old", "m-trimmed", "--yes")
 	m.awaitSafe(t)
 	m.wantEqual(t, "m-recreated", 1500)
 }
@@ -181,7 +181,7 @@ func (m *mirrorLab) expiredMarkers(t *testing.T) {
 	m.source.transact(t, numbers("m-payments", 11, 20), false)
 	m.awaitSafe(t)
 	eventuallyWithin(t, time.Minute, "the mirror to pass the markers", func() bool {
-		return strings.Contains(m.next.run(t, 0, "console", "consumer", "__weir_mirror_copies", "--from-beginning", "--to-end").stdout, `"passed":{"0":22}`)
+		return strings.Contains(m.next.mustOps(t, 0, "console", "consumer", "__weir_mirror_copies", "--from-beginning", "--to-end").stdout, `"passed":{"0":22}`)
 	})
 	check(t, m.source.admin.DeleteRecords("m-payments", map[int32]int64{0: 22}))
 	m.source.transact(t, numbers("m-payments", 21, 30), true)
@@ -190,7 +190,7 @@ func (m *mirrorLab) expiredMarkers(t *testing.T) {
 
 func (m *mirrorLab) compressedBacklog(t *testing.T) {
 	const orders, partitions = 80_000, 24
-	m.next.run(t, 0, "connector", "pause", "mirror.old.topics")
+	m.next.mustOps(t, 0, "connector", "pause", "mirror.old.topics")
 	m.source.create(t, "m-baskets", partitions)
 	lines := strings.Repeat(`{"sku":"SKU-00042","title":"Article 42 of the spring catalogue","category":"garden","currency":"EUR","status":"reserved"},`, 80)
 	for first := 0; first < orders; first += 8000 {
@@ -203,27 +203,27 @@ func (m *mirrorLab) compressedBacklog(t *testing.T) {
 		})
 	}
 	worker := m.next.pids(t, "weir-connect.service")
-	m.next.run(t, 0, "connector", "resume", "mirror.old.topics")
+	m.next.mustOps(t, 0, "connector", "resume", "mirror.old.topics")
 	m.awaitSafe(t)
 	if now := m.next.pids(t, "weir-connect.service"); now != worker {
-		t.Errorf("the worker restarted: process %s became %s", worker, now)
+		t.Errorf("got worker PID %s, want %s", now, worker)
 	}
 	if v := m.measuredVerify(t, "m-baskets"); v.Topics[0].Records != orders {
-		t.Errorf("compared %d of %d records", v.Topics[0].Records, orders)
+		t.Errorf("got %d compared records, want %d", v.Topics[0].Records, orders)
 	}
 }
 
 // measuredVerify compares a topic, and limits the memory of ops.
 func (m *mirrorLab) measuredVerify(t *testing.T, topic string) mirror.Verification {
 	t.Helper()
-	cmd := m.next.command(t.Context(), "mirror", "verify", "--topic", topic, "-o", "json", "--stack", m.next.name)
+	cmd := m.next.command(t.Context(), "mirror", "verify", "--topic", topic, "-o", "json", "--stack", m.next.stack)
 	var out bytes.Buffer
 	cmd.Stdout = &out
 	megabytes := peakKilobytes(t, cmd) * 1024 / 1_000_000
 	var all []mirror.Verification
 	check(t, json.Unmarshal(out.Bytes(), &all))
 	if t.Logf("%s: %d records in %.2f s with %d MB", topic, all[0].Topics[0].Records, all[0].Seconds, megabytes); megabytes > 200 {
-		t.Errorf("ops used %d MB", megabytes)
+		t.Errorf("memory of ops: got %d MB, want at most 200", megabytes)
 	}
 	return all[0]
 }
@@ -258,7 +258,7 @@ func (m *mirrorLab) verifySpeed(t *testing.T) {
 	m.awaitSafe(t)
 	for range 3 {
 		var bench struct{ RecordsPerSecond float64 }
-		check(t, json.Unmarshal([]byte(m.next.run(t, 0, "bench", "consumer", "--records", strconv.Itoa(records), "--yes", "-o", "json").stdout), &bench))
+		check(t, json.Unmarshal([]byte(m.next.mustOps(t, 0, "bench", "consumer", "--records", strconv.Itoa(records), "--yes", "-o", "json").stdout), &bench))
 		compared := records / m.measuredVerify(t, "m-clicks").Seconds
 		t.Logf("ops mirror verify compares %.0f records/s from each cluster; ops bench consumer reads %.0f from one", compared, bench.RecordsPerSecond)
 	}

@@ -222,8 +222,8 @@ func newMirrorLab(t *testing.T) *mirrorLab {
 	m.next.declare(t, m.base)
 	m.next.setSecret(t, "password.shop", mirrorPassword)
 	m.next.up(t, 0, m.base)
-	m.next.run(t, 0, "user", "credentials", "auditor")
-	ca := m.next.ca(t, m.next.name).Certificate
+	m.next.mustOps(t, 0, "user", "credentials", "auditor")
+	ca := m.next.ca(t).Certificate
 	m.source = newKafkaEnd(t, m.old.machines[0].Address+":9092", nil)
 	m.target = newKafkaEnd(t, m.next.machines[0].Address+":9096", &adminapi.Login{User: "shop", Password: mirrorPassword, Mechanism: "SCRAM-SHA-512", Authority: ca})
 	return m
@@ -258,7 +258,7 @@ func (m *mirrorLab) awaitBlockers(t *testing.T, reasons ...string) {
 	t.Helper()
 	m.next.awaitMirror(t, strings.Join(reasons, "; "), func(s mirror.Status) bool {
 		if s.Safe {
-			t.Fatalf("the status is safe, want %q", reasons)
+			t.Fatalf("got safe, want the reasons %q", reasons)
 		}
 		return !slices.ContainsFunc(reasons, func(reason string) bool { return !strings.Contains(strings.Join(s.Blockers, "\n"), reason) })
 	})
@@ -269,7 +269,7 @@ func (m *mirrorLab) wantEqual(t *testing.T, topic string, count int) {
 	t.Helper()
 	start, _ := m.source.bounds(t, topic)
 	if there, here := m.original(t, topic, start), m.copied(t, topic, 0); len(there) != count || !slices.Equal(there, here) {
-		t.Errorf("topic %s has %d records in the source and %d here, want %d equal ones", topic, len(there), len(here), count)
+		t.Errorf("topic %s: got %d records in the source and %d in the copy, want %d equal ones", topic, len(there), len(here), count)
 	}
 }
 

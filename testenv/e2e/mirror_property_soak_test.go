@@ -73,7 +73,7 @@ func (m *mirrorModel) round(t *testing.T, number int) {
 		t.Logf("round %d, %s: %s", number, topic, m.disturb(t, topic))
 	}
 	m.observe(t)
-	m.next.run(t, 0, "connector", "resume", "mirror.old.topics")
+	m.next.mustOps(t, 0, "connector", "resume", "mirror.old.topics")
 	m.repair(t)
 }
 
@@ -90,7 +90,7 @@ func (m *mirrorModel) create(t *testing.T, topic string) {
 func (m *mirrorModel) pause(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 15*time.Second)
 	defer cancel()
-	_, _ = m.next.ops(ctx, "connector", "pause", "mirror.old.topics", "--stack", m.next.name) // a task cannot pause while it writes to a deleted copy
+	_, _ = m.next.ops(ctx, "connector", "pause", "mirror.old.topics", "--stack", m.next.stack) // a task cannot pause while it writes to a deleted copy
 }
 
 func (m *mirrorModel) produce(t *testing.T, topic string) {
@@ -138,7 +138,7 @@ func (m *mirrorModel) disturb(t *testing.T, topic string) string {
 		check(t, m.target.admin.DeleteRecords(topic, map[int32]int64{0: offsetIn(t, m.target, topic, fraction)}))
 		return "trim the copy"
 	case fault == 5:
-		m.next.run(t, 1, "connector", "reset", "mirror.old.topics", "--yes")
+		m.next.mustOps(t, 1, "connector", "reset", "mirror.old.topics", "--yes")
 		return "try to reset the connector"
 	case fault == 6 && hasCopy:
 		m.target.commit(t, modelGroup, topic, 0, offsetIn(t, m.target, topic, fraction))
@@ -180,18 +180,18 @@ func (m *mirrorModel) observe(t *testing.T) mirror.Status {
 	}
 	m.safe++
 	if m.leave != nil {
-		t.Fatal("safe, but a consumer is running in the source")
+		t.Fatal("got safe, want unsafe: a consumer is running in the source")
 	}
 	for _, topic := range modelTopics {
 		sourceStart, _ := m.source.bounds(t, topic)
 		m.confirmRecords(t, topic, sourceStart)
 		if m.target.setting(t, topic, "retention.ms") == shortRetention || m.target.setting(t, topic, "retention.bytes") == shortRetention {
-			t.Fatalf("safe, but the copy of %s has a shorter retention", topic)
+			t.Fatalf("got safe, want unsafe: the copy of %s has a shorter retention", topic)
 		}
 		if there := m.source.committed(t, modelGroup, topic); there >= sourceStart {
 			here := m.target.committed(t, modelGroup, topic)
 			if here < 0 {
-				t.Fatalf("safe, but the group has no offset in %s", topic)
+				t.Fatalf("got safe, want unsafe: the group has no offset in %s", topic)
 			}
 			wantSubset(t, "unread records of "+topic, m.original(t, topic, there), m.copied(t, topic, here))
 		}
@@ -204,13 +204,13 @@ func (m *mirrorModel) confirmRecords(t *testing.T, topic string, sourceStart int
 	if topic == modelTable {
 		there, here := lastValues(m.original(t, topic, sourceStart, "-K=")), lastValues(m.copied(t, topic, copyStart, "-K="))
 		if !maps.Equal(there, here) {
-			t.Fatalf("safe, but the %d keys of %s differ from the %d of its copy", len(there), topic, len(here))
+			t.Fatalf("got safe, want unsafe: the %d keys of %s differ from the %d of its copy", len(there), topic, len(here))
 		}
 		return
 	}
 	original, copied, acknowledged := m.original(t, topic, sourceStart), m.copied(t, topic, copyStart), m.acknowledged[topic]
 	if older := len(copied) - len(original); older < 0 || older > 0 && sourceStart == 0 || !slices.Equal(copied[older:], original) {
-		t.Fatalf("safe, but the %d records of %s differ from the %d of its copy", len(original), topic, len(copied))
+		t.Fatalf("got safe, want unsafe: the %d records of %s differ from the %d of its copy", len(original), topic, len(copied))
 	}
 	if len(copied) > 0 && !m.accepted[topic] { // the copy has no hole, even where the source has deleted its records
 		if first := slices.Index(acknowledged, copied[0]); first >= 0 {
@@ -238,7 +238,7 @@ func wantSubset(t *testing.T, what string, wanted, found []string) {
 		has[value] = true
 	}
 	if i := slices.IndexFunc(wanted, func(value string) bool { return !has[value] }); i >= 0 {
-		t.Fatalf("safe, but %s is missing from the %s", wanted[i], what)
+		t.Fatalf("got safe, want unsafe: %s is missing from the %s", wanted[i], what)
 	}
 }
 
@@ -261,7 +261,7 @@ func (m *mirrorModel) repair(t *testing.T) {
 				if topic := args[len(args)-1]; r.code == 0 && args[0] == "mirror" {
 					m.accepted[topic] = args[1] == "accept-gap"
 				} else if strings.Contains(r.stderr, "ops topic delete") {
-					m.next.run(t, 0, "topic", "delete", topic, "--yes")
+					m.next.mustOps(t, 0, "topic", "delete", topic, "--yes")
 				}
 				previous = nil
 				return false

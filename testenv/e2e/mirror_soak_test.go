@@ -33,7 +33,7 @@ func TestMirror_MigrateAndFailOver_Soak(t *testing.T) {
 // fromNext returns the mirror of the secured cluster.
 func (m *clusterPair) fromNext(t *testing.T) string {
 	return fmt.Sprintf("  mirrors: [{name: next, from: {bootstrap: %q, user: shop, password: shop, caCertificate: %q}, topics: [\"orders.*\"], groups: [\"billing.*\"]}]\n",
-		m.atNext.brokers[0], m.next.ca(t, m.next.name).Certificate)
+		m.atNext.brokers[0], m.next.ca(t).Certificate)
 }
 
 // reverse mirrors the secured cluster into the old one, which is refused while that would form a loop.
@@ -43,7 +43,7 @@ func (m *clusterPair) reverse(t *testing.T) {
 	wantAll(t, m.old.up(t, 1, oldSections+workerSection+fromNext), "the source has the mirror old from this cluster for orders.*")
 	m.next.up(t, 0, m.base)
 	wantAll(t, m.old.up(t, 1, oldSections+workerSection+fromNext), "this cluster already has records in orders")
-	m.old.run(t, 0, "topic", "delete", mirrored, "--yes", "--allow-declared") // also deletes the group's offsets
+	m.old.mustOps(t, 0, "topic", "delete", mirrored, "--yes", "--allow-declared") // also deletes the group's offsets
 	m.old.up(t, 0, oldSections+workerSection+fromNext)
 	m.old.awaitMirror(t, "a complete standby", func(s mirror.Status) bool { return s.Safe })
 	wantAll(t, m.next.up(t, 1, m.base+m.fromOld), "the source has the mirror next from this cluster")
@@ -51,13 +51,13 @@ func (m *clusterPair) reverse(t *testing.T) {
 
 // The workers of Kafka 3.9 would retry a batch forever if the copy had the source's limit (KAFKA-8350).
 func (m *clusterPair) smallMessageLimit(t *testing.T) {
-	m.next.run(t, 0, "topic", "create", "orders-small", "--partitions", "1", "--config", "max.message.bytes=10000", "--yes")
+	m.next.mustOps(t, 0, "topic", "create", "orders-small", "--partitions", "1", "--config", "max.message.bytes=10000", "--yes")
 	source := kafkaEnd{shopClient: m.atNext}
 	for first := 0; first < 20_000; first += 2000 {
 		source.send(t, numbers("orders-small", first+1, first+2000), func(c *sarama.Config) { c.Producer.MaxMessageBytes = 9000 })
 	}
 	m.old.awaitMirror(t, "a complete copy", func(s mirror.Status) bool { return s.Safe && len(s.Topics) == 2 })
-	wantAll(t, m.old.run(t, 0, "mirror", "verify", "--topic", "orders-small").stdout, "20000")
+	wantAll(t, m.old.mustOps(t, 0, "mirror", "verify", "--topic", "orders-small").stdout, "20000")
 }
 
 // readDenied revokes Read in the source, which leaves the connector RUNNING.
@@ -72,10 +72,10 @@ func (m *clusterPair) readDenied(t *testing.T) {
 		metrics = on(t, m.old.machines[0], "cat /run/weir-connect.prom")
 		return pace(t.Context(), 2*time.Second) && stalled.MatchString(metrics)
 	})
-	wantAll(t, m.old.run(t, 10, "verify", "--only", "connect").all(), "mirror.next.topics")
+	wantAll(t, m.old.mustOps(t, 10, "verify", "--only", "connect").all(), "mirror.next.topics")
 	logged, _ := strconv.Atoi(strings.TrimSpace(on(t, m.old.machines[0], "journalctl -u weir-connect | grep -c 'Failure during poll' || true")))
 	if t.Logf("the worker logged %d failed polls", logged); logged > 500 {
-		t.Error("the worker floods its log")
+		t.Errorf("got %d log lines for failed polls, want at most 500", logged)
 	}
 	m.next.up(t, 0, m.base)
 	m.old.awaitMirror(t, "a complete copy", func(s mirror.Status) bool { return s.Safe })
@@ -85,12 +85,12 @@ func (m *clusterPair) readDenied(t *testing.T) {
 func (m *clusterPair) shareGroup(t *testing.T) {
 	settings := connector.Properties(map[string]string{
 		"security.protocol": "SASL_SSL", "sasl.mechanism": "SCRAM-SHA-512", "sasl.jaas.config": listener.LoginSetting("SCRAM-SHA-512", "shop", mirrorPassword),
-		"ssl.truststore.type": "PEM", "ssl.truststore.certificates": m.next.ca(t, m.next.name).Certificate,
+		"ssl.truststore.type": "PEM", "ssl.truststore.certificates": m.next.ca(t).Certificate,
 	})
 	on(t, m.next.machines[0], "printf %s "+remote.Quote(settings)+" >/root/shop.properties; /opt/weir/kafka/current/bin/kafka-run-class.sh "+
 		"org.apache.kafka.tools.consumer.ConsoleShareConsumer --command-config /root/shop.properties --group billing-queue --topic orders-small "+
 		"--timeout-ms 10000 --bootstrap-server "+m.atNext.brokers[0]+" || true")
-	wantAll(t, m.old.run(t, 10, "mirror", "status", "--require-safe").stdout, "the share groups billing-queue")
+	wantAll(t, m.old.mustOps(t, 10, "mirror", "status", "--require-safe").stdout, "the share groups billing-queue")
 	m.old.up(t, 0, oldSections+workerSection+strings.Replace(m.fromNext(t), "billing.*", "billing", 1))
 }
 
@@ -102,15 +102,15 @@ func (m *clusterPair) failOver(t *testing.T) {
 	m.old.awaitMirror(t, "unread records", func(s mirror.Status) bool { return translated(s) && s.Groups[0].SourceLag > 1000 })
 	m.sent = stopProducer()
 	m.old.awaitMirror(t, "no lag", func(s mirror.Status) bool { return s.Safe })
-	m.old.run(t, 0, "group", "reset", shopGroup, "--to-latest", "--yes") // as after a trial run on the standby
-	wantAll(t, m.old.run(t, 10, "mirror", "status", "--require-safe").stdout, "offsets of billing in this cluster are ahead")
-	m.old.run(t, 0, "group", "delete", shopGroup, "--yes")
+	m.old.mustOps(t, 0, "group", "reset", shopGroup, "--to-latest", "--yes") // as after a trial run on the standby
+	wantAll(t, m.old.mustOps(t, 10, "mirror", "status", "--require-safe").stdout, "offsets of billing in this cluster are ahead")
+	m.old.mustOps(t, 0, "group", "delete", shopGroup, "--yes")
 	m.old.awaitMirror(t, "offsets that were translated again", func(s mirror.Status) bool { return s.Safe })
 	wantNone(t, on(t, m.old.machines[0], "journalctl -o cat | grep -aF -e -marker || true; grep -rhaoF -e -marker /var/lib/weir || true"), "-marker")
 	if err := m.next.machines[0].Kill(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	wantAll(t, m.old.run(t, 1, "mirror", "status").stdout, "the lag is unknown")
+	wantAll(t, m.old.mustOps(t, 1, "mirror", "status").stdout, "the lag is unknown")
 	m.old.up(t, 0, oldSections+workerSection)
 	stop := m.atOld.produce(t, m.sent)
 	m.atOld.consume(t, m.read, sarama.OffsetNewest)

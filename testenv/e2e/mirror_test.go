@@ -95,7 +95,7 @@ func (y *tally) ConsumeClaim(session sarama.ConsumerGroupSession, claim sarama.C
 	for m := range claim.Messages() {
 		number, err := strconv.Atoi(string(m.Value))
 		if err != nil || len(m.Headers) != 1 || string(m.Headers[0].Value) != string(m.Value) {
-			y.t.Errorf("the record %q has the headers %v", m.Value, m.Headers)
+			y.t.Errorf("record %q: got the headers %v, want one with the record's value", m.Value, m.Headers)
 		}
 		y.mu.Lock()
 		y.seen[number]++
@@ -147,7 +147,7 @@ func (s sshStack) awaitMirror(t *testing.T, what string, holds func(mirror.Statu
 	defer func() { t.Logf("%s: %+v", what, status) }()
 	eventuallyWithin(t, 3*time.Minute, what, func() bool {
 		var all []mirror.Status
-		r, err := s.ops(t.Context(), append([]string{"mirror", "status", "--stack", s.name, "-o", "json"}, flags...)...)
+		r, err := s.ops(t.Context(), append([]string{"mirror", "status", "-o", "json"}, flags...)...)
 		if err != nil || json.Unmarshal([]byte(r.stdout), &all) != nil || len(all) != 1 {
 			status.Error = r.all()
 			return !pace(t.Context(), time.Second)
@@ -175,11 +175,11 @@ type clusterPair struct {
 
 func newClusterPair(t *testing.T) *clusterPair {
 	m := &clusterPair{old: newSSHStack(t, "old", 4), next: newSSHStack(t, "next", 5), read: &tally{t: t, seen: map[int]int{}}}
-	m.old.up(t, 0, oldSections+"topics: [{name: orders, partitions: 3}]\n")
+	m.old.apply(t, 0, m.old.stackFile(t, oldSections+"topics: [{name: orders, partitions: 3}]\n"))
 	m.atOld = newShopClient(t, m.old.machines[0].Address+":9092", nil)
 	m.base = fmt.Sprintf(securedBroker, m.next.machines[0].Name) + shopUser + workerSection
 	m.fromOld = mirrorOf(m.atOld)
-	m.next.declare(t, m.base)
+	m.next.setFile(t, m.next.stackFile(t, m.base))
 	m.next.setSecret(t, "password.shop", mirrorPassword)
 	return m
 }
@@ -193,12 +193,12 @@ func mirrorOf(source shopClient) string {
 func (m *clusterPair) migrate(t *testing.T) {
 	stopProducer, stopConsumer := m.atOld.produce(t, 0), m.atOld.consume(t, m.read, sarama.OffsetOldest)
 	m.read.await(t, 1000)
-	topics := m.old.run(t, 0, "topic", "list", "--internal", "-o", "json").stdout
-	m.next.up(t, 0, m.base+m.fromOld)
-	login := adminapi.Login{User: "shop", Password: mirrorPassword, Mechanism: "SCRAM-SHA-512", Authority: m.next.ca(t, m.next.name).Certificate}
+	topics := m.old.mustOps(t, 0, "topic", "list", "--internal", "-o", "json").stdout
+	m.next.apply(t, 0, m.next.stackFile(t, m.base+m.fromOld))
+	login := adminapi.Login{User: "shop", Password: mirrorPassword, Mechanism: "SCRAM-SHA-512", Authority: m.next.ca(t).Certificate}
 	m.atNext = newShopClient(t, m.next.machines[0].Address+":9096", &login)
 	m.next.awaitMirror(t, "translated offsets", translated)
-	wantAll(t, m.next.run(t, 10, "mirror", "status", "--require-safe").stdout, "producers are still writing to orders", "consumers of billing are still running")
+	wantAll(t, m.next.mustOps(t, 10, "mirror", "status", "--require-safe").stdout, "producers are still writing to orders", "consumers of billing are still running")
 	if m.killsWorker {
 		on(t, m.next.machines[0], "systemctl kill --signal=KILL weir-connect.service")
 	}
@@ -206,32 +206,32 @@ func (m *clusterPair) migrate(t *testing.T) {
 	m.read.await(t, distinct+2000)
 	stopConsumer() // before the producer, so that unread records remain
 	m.next.awaitMirror(t, "unread records", func(s mirror.Status) bool { return translated(s) && s.Groups[0].SourceLag > 1000 })
-	m.next.run(t, 0, "verify", "--only", "connect", "--slow", busyHost)
+	m.next.mustOps(t, 0, "verify", "--only", "connect", "--slow", busyHost)
 	m.sent = stopProducer()
 	m.next.awaitMirror(t, "a safe cutover", func(s mirror.Status) bool { return s.Safe })
-	wantAll(t, m.next.run(t, 1, "connector", "reset", "mirror.old.topics", "--yes").all(), "mirror recopy")
-	t.Log(m.next.run(t, 0, "mirror", "status", "--require-safe").stdout)
-	wantAll(t, m.next.run(t, 0, "mirror", "verify").stdout, strconv.Itoa(m.sent), "the copies equal their source")
-	if after := m.old.run(t, 0, "topic", "list", "--internal", "-o", "json").stdout; strings.Count(after, `"name"`) != strings.Count(topics, `"name"`) {
-		t.Errorf("the source's topics changed from %s to %s", topics, after)
+	wantAll(t, m.next.mustOps(t, 1, "connector", "reset", "mirror.old.topics", "--yes").all(), "mirror recopy")
+	m.next.mustOps(t, 0, "mirror", "status", "--require-safe")
+	wantAll(t, m.next.mustOps(t, 0, "mirror", "verify").stdout, strconv.Itoa(m.sent), "the copies equal their source")
+	if after := m.old.mustOps(t, 0, "topic", "list", "--internal", "-o", "json").stdout; strings.Count(after, `"name"`) != strings.Count(topics, `"name"`) {
+		t.Errorf("source topics: got %s, want %s", after, topics)
 	}
 	stop := m.atNext.consume(t, m.read, sarama.OffsetNewest) // a missing offset would skip records
 	m.read.await(t, m.sent)
 	stop()
 	_, repeated := m.read.count()
 	t.Logf("the group read all %d records, %d of them twice", m.sent, repeated)
-	if n := strings.Count(m.next.run(t, 0, "console", "consumer", mirrored, "--from-beginning", "--to-end").stdout, "\n"); n != m.sent {
-		t.Errorf("the target has %d records, want exactly %d", n, m.sent)
+	if n := strings.Count(m.next.mustOps(t, 0, "console", "consumer", mirrored, "--from-beginning", "--to-end").stdout, "\n"); n != m.sent {
+		t.Errorf("got %d records in the target, want %d", n, m.sent)
 	}
 }
 
 // recopy deletes the copy, which the mirror's offsets do not reveal, and repairs it.
 func (m *clusterPair) recopy(t *testing.T) {
-	m.next.run(t, 0, "topic", "delete", mirrored, "--yes")
-	wantAll(t, m.next.run(t, 10, "mirror", "status", "--require-safe").stdout, "the copy of orders was deleted", "mirror recopy")
-	m.next.run(t, 0, "mirror", "recopy", "old", mirrored, "--yes")
+	m.next.mustOps(t, 0, "topic", "delete", mirrored, "--yes")
+	wantAll(t, m.next.mustOps(t, 10, "mirror", "status", "--require-safe").stdout, "the copy of orders was deleted", "mirror recopy")
+	m.next.mustOps(t, 0, "mirror", "recopy", "old", mirrored, "--yes")
 	m.next.awaitMirror(t, "a complete copy", func(s mirror.Status) bool { return s.Safe })
-	wantAll(t, m.next.run(t, 0, "mirror", "verify").stdout, strconv.Itoa(m.sent), "the copies equal their source")
+	wantAll(t, m.next.mustOps(t, 0, "mirror", "verify").stdout, strconv.Itoa(m.sent), "the copies equal their source")
 }
 
 // A consumer group moves from Kafka 3.9 with ZooKeeper to a secured 4.4 cluster without skipping a record.

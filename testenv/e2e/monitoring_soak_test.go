@@ -32,7 +32,7 @@ func fastAlerts(parts ...string) string {
 // fire. The remaining alerts have separate tests.
 func TestAlerts_FireOnClusterFaults_Soak(t *testing.T) {
 	w := newMonitoredCluster(t)
-	w.up(t, fastAlerts())
+	w.apply(t, 0, monitoredConfig+fastAlerts())
 	for _, topic := range [][]string{
 		{"single", "--partitions", "9", "--replication-factor", "1"},
 		{"strict", "--config", "min.insync.replicas=3"},
@@ -82,15 +82,15 @@ func TestAlerts_FireOnOverloadedSecuredCluster_Soak(t *testing.T) {
 		t.Fatal(err)
 	}
 	on(t, c.machines[2], "cat >$(ls /etc/weir/kafka/broker-*.pem) <<'END'\n"+old.Key+old.Certificate+"END\nsystemctl restart weir-kafka.service")
-	c.alerts(t, securedStack, alertTimeout, "CertificateExpires")
+	c.alerts(t, alertTimeout, "CertificateExpires")
 	on(t, c.machines[1], "chown -R root /var/lib/weir/kafka-2 && chmod -R 500 /var/lib/weir/kafka-2")
-	c.alerts(t, securedStack, alertTimeout, "LogDirectoryOffline")
+	c.alerts(t, alertTimeout, "LogDirectoryOffline")
 
 	c.mustOps(t, 0, "topic", "create", "--yes", "--stack", securedStack, "packed", "--partitions", "3", "--config", "compression.type=gzip", "--config", "compression.gzip.level=9", "--config", "retention.bytes=100000000", "--config", "segment.bytes=20000000")
 	on(t, c.machines[0], "for i in 1 2; do systemd-run --unit=much-$i -E KAFKA_HEAP_OPTS=-Xmx256m /opt/weir/kafka/current/bin/kafka-producer-perf-test.sh --topic packed --num-records 1000000000 --record-size 10000 --throughput -1"+
 		" --command-property acks=1 batch.size=500000 linger.ms=50 --bootstrap-server 172.30.130.11:9094 --command-config /etc/weir/kafka/login.properties; done")
 	stop := c.hammer(t)
-	c.alerts(t, securedStack, alertTimeout, "BrokerBusy", "NetworkBusy", "GarbageCollection", "LoginsFail")
+	c.alerts(t, alertTimeout, "BrokerBusy", "NetworkBusy", "GarbageCollection", "LoginsFail")
 	stop()
 }
 

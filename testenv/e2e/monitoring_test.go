@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"weir/jobs/popularity/web/webtest"
-	"weir/testenv"
 )
 
 // monitoredStack is the stack of a cluster to which monitoring is added while it is running.
@@ -29,54 +28,22 @@ const monitoredConfig = `config:
       - {name: popularity, kind: popularity, machine: watched-2, topic: user-behavior-topic}
 `
 
-// monitoredCluster is the project and machines of monitoredStack.
-type monitoredCluster struct {
-	project
-	machines []testenv.Machine
-}
+// monitoredCluster is the project of monitoredStack.
+type monitoredCluster struct{ project }
 
 func newMonitoredCluster(t *testing.T) monitoredCluster {
 	t.Helper()
-	w := monitoredCluster{project: newTestProject(t)}
-	for i := range 3 {
-		w.machines = append(w.machines, testenv.Machine{Stack: monitoredStack, Name: fmt.Sprintf("watched-%d", i+1)})
-	}
-	if _, err := testenv.Sweep(t.Context(), monitoredStack); err != nil { // clean up after a killed run
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if _, err := testenv.Sweep(cleanupContext(t), monitoredStack); err != nil {
-			t.Error(err)
-		}
-	})
-	return w
-}
-
-// up runs `ops up` with the given monitoring section, which may be empty.
-func (w monitoredCluster) up(t *testing.T, monitoring string) string {
-	t.Helper()
-	if err := w.write(monitoredStack, monitoredConfig+monitoring); err != nil {
-		t.Fatal(err)
-	}
-	return w.mustOps(t, 0, "up", "--stack", monitoredStack, "--yes", "--no-verify").stdout
-}
-
-func (w monitoredCluster) processes(t *testing.T) (all []string) {
-	t.Helper()
-	for _, m := range w.machines {
-		all = append(all, strings.TrimSpace(on(t, m, "systemctl show --property=MainPID --value weir-kafka.service")))
-	}
-	return all
+	return monitoredCluster{newProject(t, monitoredStack).withContainers(t, "watched-", 3)}
 }
 
 // firing waits until `ops status` shows all the given alerts. With no arguments, it waits until no alert is
 // firing.
 func (w monitoredCluster) firing(t *testing.T, alerts ...string) {
 	t.Helper()
-	w.alerts(t, monitoredStack, 4*time.Minute, alerts...)
+	w.alerts(t, 4*time.Minute, alerts...)
 }
 
-func (p project) alerts(t *testing.T, stack string, within time.Duration, alerts ...string) {
+func (p project) alerts(t *testing.T, within time.Duration, alerts ...string) {
 	t.Helper()
 	var last string
 	defer func() {
@@ -85,7 +52,7 @@ func (p project) alerts(t *testing.T, stack string, within time.Duration, alerts
 		}
 	}()
 	eventuallyWithin(t, within, fmt.Sprintf("alerts %v in ops status", alerts), func() bool {
-		r, err := p.ops(t.Context(), "status", "--stack", stack)
+		r, err := p.ops(t.Context(), "status")
 		if last = r.all(); err != nil {
 			t.Fatal(err)
 		}
@@ -99,14 +66,14 @@ func (p project) alerts(t *testing.T, stack string, within time.Duration, alerts
 func testMonitoring_AlertsFireAndResolve(t *testing.T) {
 	w := newMonitoredCluster(t)
 	step(t, "add monitoring", func(t *testing.T) {
-		w.up(t, "")
-		before := w.processes(t)
+		w.apply(t, 0, monitoredConfig)
+		before := w.mainPIDs(t, kafkaUnit)
 		const monitoring = "    monitoring: {machines: [watched-1, watched-2], watchdog: true, interval: 5s, alerts: {BrokerDown: 5s, ReplicasBehind: 5s, LagGrows: 5s, QuorumMemberMissing: \"off\"}}\n"
-		wantAll(t, w.up(t, monitoring), " alerts, 0 firing")
-		if after := w.processes(t); !slices.Equal(after, before) {
-			t.Errorf("monitoring has restarted brokers: processes %v, were %v", after, before)
+		wantAll(t, w.apply(t, 0, monitoredConfig+monitoring).stdout, " alerts, 0 firing")
+		if after := w.mainPIDs(t, kafkaUnit); !slices.Equal(after, before) {
+			t.Errorf("after changing monitoring: got broker PIDs %v, want %v", after, before)
 		}
-		wantAll(t, w.up(t, monitoring), "no changes, checked in")
+		wantAll(t, w.apply(t, 0, monitoredConfig+monitoring).stdout, "no changes, checked in")
 	})
 
 	step(t, "alerts fire", func(t *testing.T) {
@@ -126,7 +93,7 @@ func testMonitoring_AlertsFireAndResolve(t *testing.T) {
 		b.Await(settleTimeout, "document.querySelector('#alerts').textContent.includes('BrokerDown') && document.body.dataset.state === 'live'")
 		wantNone(t, b.Value("document.querySelector('#alerts').textContent"), "Watchdog", "unreachable")
 		if wide := b.Value("document.documentElement.scrollWidth"); wide != "320" {
-			t.Errorf("the page is %s wide in a window of 320", wide)
+			t.Errorf("got a page width of %s, want 320", wide)
 		}
 		b.CheckAccessibility()
 	})

@@ -4,8 +4,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-
-	"weir/testenv"
 )
 
 func testNoRoute_CopyEnforcesACLs(t *testing.T) {
@@ -45,11 +43,7 @@ go mod tidy 2>/dev/null && go test -c -tags integration && chmod -R a+rX . ../py
 
 func testNoRoute_StackSurvivesRestarts(t *testing.T) {
 	const stack = "e2e-no-route"
-	t.Cleanup(func() {
-		if _, err := testenv.Sweep(cleanupContext(t), stack); err != nil {
-			t.Error(err)
-		}
-	})
+	cleanUpContainers(t, stack)
 	user := newGuest(t).withoutRoute(t).in("home")
 	output := user.must(t, 0, "ops init "+stack+" --containers 3 --zookeeper=false && ops up --yes")
 	wantAll(t, output, "is healthy", "bootstrap servers   127.0.0.1:", "ops open")

@@ -13,28 +13,28 @@ import (
 func testInstall_OfflineWithNetworkRefused(t *testing.T) {
 	m := tempMachine(t, 9)
 	m.Address = ipv6(t, m) // also exercises IPv6
-	p := newTestProject(t)
+	p := newProject(t, "sources")
 	p.writeRelease(t, m, "")
 	fetched := filepath.Join(t.TempDir(), "carried by hand")
-	r := p.mustOps(t, 0, "fetch", "--stack", "sources", "--to", fetched)
+	r := p.mustOps(t, 0, "fetch", "--to", fetched)
 	wantAll(t, r.stdout, "files, ", "listed in SHA256SUMS", "export WEIR_FETCHED='"+fetched+"'")
 
 	on(t, m, "ip route del default; ! ip route get 192.0.2.1; ! ip -6 route get 2001:db8::1")
 	door := refuseNetwork(t)
 	t.Setenv("WEIR_CACHE", t.TempDir())
-	r = p.mustOps(t, 1, "up", "--stack", "sources", "--no-verify")
+	r = p.mustOps(t, 1, "up", "--no-verify")
 	wantAll(t, r.stderr, "release kafka 3.9.2", "mvn failed to download 105 files: ", "set WEIR_FETCHED to a directory created by", "refused (http://127.0.0.1:")
 	wantCleanOutput(t, r, nil)
 	if door.Load() == 0 {
-		t.Error("nobody asked the network, though the software had to come from there: the refusal is not in its way")
+		t.Error("got no refused connection, want a download attempt")
 	}
 
 	door.Store(0)
 	t.Setenv("WEIR_FETCHED", fetched)
-	p.mustOps(t, 0, "up", "--stack", "sources", "--no-verify")
+	p.mustOps(t, 0, "up", "--no-verify")
 	wantAll(t, on(t, m, "systemctl is-active weir-kafka; /opt/weir/kafka/current/bin/kafka-topics.sh --version"), "active\n", "3.9.2")
 	if n := door.Load(); n > 0 {
-		t.Errorf("the network was asked %d times in spite of the fetched directory", n)
+		t.Errorf("got %d connections, want none, because the software was fetched before", n)
 	}
 }
 

@@ -44,44 +44,44 @@ func testRollingRestart_StopsAtFailedBrokerAndResumes(t *testing.T) {
 	began := pids(t, "weir-kafka.service")
 	order := dryRoll(t, p)
 	if now := pids(t, "weir-kafka.service"); now != began {
-		t.Fatalf("--dry-run restarted a broker: processes %v, were %v", now, began)
+		t.Fatalf("after --dry-run: got PIDs %v, want %v", now, began)
 	}
 	l := startLoad(t, "rolled-by-ops", brokers)
 	w := watchISR(t)
 	first, broken, last := order[0], order[1], order[2]
 	repair := breakBroker(t, broken)
 
-	r := p.mustOps(t, 1, "roll", "--stack", stackName, "--yes", "--reason", "a test")
+	r := p.mustOps(t, 1, "roll", "--yes", "--reason", "a test")
 	wantAll(t, r.stderr, broken, "failed to restart service weir-kafka.service", "rerun `bin/ops roll --stack "+stackName+"` to resume")
 	stopped := pids(t, "weir-kafka.service")
 	if forMachine(stopped, first) == forMachine(began, first) || forMachine(stopped, last) != forMachine(began, last) {
-		t.Errorf("processes %v, were %v: want %s restarted, and %s not", stopped, began, first, last)
+		t.Errorf("got PIDs %v after %v, want a restart on %s but not on %s", stopped, began, first, last)
 	}
-	wantAll(t, p.mustOps(t, 10, "status", "--stack", stackName).stdout, "the rolling restart has not finished", "ops roll --stack "+stackName)
+	wantAll(t, p.mustOps(t, 10, "status").stdout, "the rolling restart has not finished", "ops roll --stack "+stackName)
 	repair()
-	wantAll(t, p.mustOps(t, 0, "roll", "--stack", stackName, "--dry-run").stdout,
+	wantAll(t, p.mustOps(t, 0, "roll", "--dry-run").stdout,
 		"resuming unfinished run ", "-  "+first+"  (already restarted)", "1. "+broken+"  (its broker is not registered)")
-	r = p.mustOps(t, 0, "roll", "--stack", stackName, "--yes")
+	r = p.mustOps(t, 0, "roll", "--yes")
 	wantAll(t, r.stdout, "2 servers restarted in")
 	ended := pids(t, "weir-kafka.service")
 	if forMachine(ended, first) != forMachine(stopped, first) || forMachine(ended, broken) == forMachine(stopped, broken) || forMachine(ended, last) == forMachine(stopped, last) {
-		t.Errorf("processes %v, were %v: want %s left alone, the others restarted", ended, stopped, first)
+		t.Errorf("got PIDs %v after %v, want a restart everywhere but on %s", ended, stopped, first)
 	}
 	l.finish(t)
 	w.finish(t)
 	if moved := unpreferred(t, brokers); len(moved) > 0 {
-		t.Errorf("not led by their preferred leaders: %v", moved)
+		t.Errorf("got other leaders for %v, want the preferred leaders", moved)
 	}
-	shown := p.mustOps(t, 0, "runs", "show", "last", "--stack", stackName).stdout
+	shown := p.mustOps(t, 0, "runs", "show", "last").stdout
 	wantAll(t, shown, "roll --stack "+stackName+" --yes", "restart service weir-kafka.service", "2 steps on 2 machines")
-	wantNone(t, p.mustOps(t, 0, "roll", "--stack", stackName, "--dry-run").stdout, "resuming unfinished run")
+	wantNone(t, p.mustOps(t, 0, "roll", "--dry-run").stdout, "resuming unfinished run")
 }
 
 // dryRoll returns the order in which a rolling restart would restart the machines.
 func dryRoll(t *testing.T, p project) []string {
 	t.Helper()
 	var plan opstest.RollPlan
-	r := p.mustOps(t, 0, "roll", "--stack", stackName, "--dry-run", "-o", "json")
+	r := p.mustOps(t, 0, "roll", "--dry-run", "-o", "json")
 	if err := json.Unmarshal([]byte(r.stdout), &plan); err != nil {
 		t.Fatalf("%v:\n%s", err, r.stdout)
 	}
@@ -90,7 +90,7 @@ func dryRoll(t *testing.T, p project) []string {
 		order = append(order, turn.Machine)
 	}
 	if len(order) != 3 || order[2] != controllerMachine(t) {
-		t.Fatalf("the order is %v, want three machines, the controller's last", order)
+		t.Fatalf("got the order %v, want three machines, with the controller last", order)
 	}
 	return order
 }
@@ -155,7 +155,7 @@ func laggingBy(address string) ([]int32, error) {
 		return nil, err
 	}
 	if len(resp.Topics) == 0 {
-		return nil, fmt.Errorf("broker %s knows no topic yet", address)
+		return nil, fmt.Errorf("broker %s has no topic metadata yet", address)
 	}
 	var missing []int32
 	for _, topic := range resp.Topics {
@@ -180,14 +180,14 @@ func (w *isrWatcher) finish(t *testing.T) {
 	lagged := map[string]bool{}
 	for i, state := range w.seen {
 		if strings.Contains(state, " ") {
-			t.Errorf("brokers %s lagged at the same time; one after the other: %v", state, w.seen)
+			t.Errorf("got brokers %s out of sync together, want one at a time; states: %v", state, w.seen)
 		}
 		if state != "[]" && i > 0 && w.seen[i-1] != "[]" {
-			t.Errorf("broker %s went before %s was in sync again: %v", state, w.seen[i-1], w.seen)
+			t.Errorf("got broker %s out of sync directly after %s, want a full ISR in between; states: %v", state, w.seen[i-1], w.seen)
 		}
 		lagged[state] = true
 	}
 	if len(lagged) != 4 {
-		t.Errorf("saw the states %v, want each broker to lag once: that proves nothing", w.seen)
+		t.Errorf("got the states %v, want each broker out of sync once", w.seen)
 	}
 }

@@ -15,14 +15,14 @@ monitoring: {prometheus: none}
 	m := s.machines[0]
 	on(t, m, `dpkg --purge prometheus-node-exporter && echo 'Dir::Etc::SourceList "/dev/null"; Dir::Etc::SourceParts "/dev/null";' >`+offline)
 	wantAll(t, s.up(t, 0, sections), "skipped: apt-get could not install prometheus-node-exporter")
-	wantAll(t, s.run(t, 10, "drift").stdout, "prometheus-node-exporter")
+	wantAll(t, s.mustOps(t, 10, "drift").stdout, "prometheus-node-exporter")
 	before := s.pids(t, "weir-kafka.service")
 
 	on(t, m, "rm "+offline)
 	wantNone(t, s.up(t, 0, sections), "could not install")
 	on(t, m, "systemctl is-active weir-node-exporter.service")
 	if after := s.pids(t, "weir-kafka.service"); after != before {
-		t.Errorf("the broker's process is %s, want it to stay %s", after, before)
+		t.Errorf("got broker PID %s, want %s", after, before)
 	}
 	wantAll(t, s.up(t, 0, sections), "no changes, checked in")
 }

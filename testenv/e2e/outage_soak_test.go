@@ -108,7 +108,7 @@ func TestUp_AppliesChangesWhileMachineIsDown_Soak(t *testing.T) {
 	} {
 		ops(0, strings.Fields(command)...)
 	}
-	shop, err := kafkatest.Connect(t, &net.Dialer{}, a.login(t, outageStack, "shop"), passwords[:2]...)
+	shop, err := kafkatest.Connect(t, &net.Dialer{}, a.forStack(outageStack).login(t, "shop"), passwords[:2]...)
 	if err == nil {
 		err = shop.Write("returns")
 	}
@@ -126,7 +126,7 @@ func TestUp_AppliesChangesWhileMachineIsDown_Soak(t *testing.T) {
 		wantAll(t, r.all(), "the quorum is lost", "first start or reconnect "+name+", and")
 		on(t, a.machines[1], `! systemctl is-active weir-kafka.service && test -z "$(ls /var/lib/weir/kafka)"`)
 		if took := time.Since(began); r.code == 0 || took > 5*time.Minute {
-			t.Errorf("up ended with %d after %s, want that it says soon what is missing\n%s", r.code, took, r.all())
+			t.Errorf("ops up: got exit code %d after %s, want a failure within 5 minutes\n%s", r.code, took, r.all())
 		}
 	})
 
@@ -170,7 +170,7 @@ func (a outageCluster) testReplacedMachineReturns(t *testing.T) {
 	wantAll(t, a.ops(t, 10, "doctor"), name+" was removed from the stack while unreachable")
 	a.ops(t, 0, "up", "--yes")
 	if left := on(t, off, "ls /etc/systemd/system | grep weir-kafka || true; systemctl is-active weir-kafka || true"); left != "inactive\n" {
-		t.Errorf("what is left on %s: %s", name, left)
+		t.Errorf("%s: got %s, want only an inactive unit", name, left)
 	}
 	wantNone(t, a.ops(t, 0, "status"), "back online:")
 	wantAll(t, a.ops(t, 0, "up", "--yes", "--no-verify"), "no changes, checked in")

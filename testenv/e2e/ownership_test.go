@@ -21,27 +21,17 @@ const (
 `
 )
 
-func sweepOwned(t *testing.T) {
-	t.Helper()
-	if _, err := testenv.Sweep(cleanupContext(t), ownedStack); err != nil {
-		t.Fatal(err)
-	}
-}
-
 func testOwnership_ProtectsOtherProjectsStack(t *testing.T) {
-	t.Parallel()  // this test uses dedicated machines
-	sweepOwned(t) // clean up after a killed run
-	t.Cleanup(func() { sweepOwned(t) })
-	first, second := newTestProject(t), newTestProject(t)
+	t.Parallel() // this test uses dedicated machines
+	cleanUpContainers(t, ownedStack)
+	first, second := newProject(t, ownedStack), newProject(t, ownedStack)
 	for _, p := range []project{first, second} {
-		if err := p.write(ownedStack, ownedConfig); err != nil {
-			t.Fatal(err)
-		}
+		p.setFile(t, ownedConfig)
 	}
 	// Give the second project state for this stack too, then remove its container manually.
-	second.mustOps(t, 0, "up", "--stack", ownedStack, "--no-verify")
-	sweepOwned(t)
-	first.mustOps(t, 0, "up", "--stack", ownedStack, "--no-verify")
+	second.mustOps(t, 0, "up", "--no-verify")
+	removeContainers(t, ownedStack)
+	first.mustOps(t, 0, "up", "--no-verify")
 	m := testenv.Machine{Stack: ownedStack, Name: "owned-1"}
 	on(t, m, "echo kept | tee /root/data >/run/data") // /run/data would not survive a restart
 
@@ -57,56 +47,56 @@ func testOwnership_ProtectsOtherProjectsStack(t *testing.T) {
 		{10, []string{"doctor"}},
 		{0, []string{"down", "--yes"}},
 	} {
-		r := second.mustOps(t, c.code, append(c.args, "--stack", ownedStack)...)
+		r := second.mustOps(t, c.code, c.args...)
 		if !strings.Contains(r.all(), "belongs to the project in "+first.dir) {
-			t.Errorf("ops %s does not say whose the machine is:\n%s", strings.Join(c.args, " "), r.all())
+			t.Errorf("ops %s: got this output, want it to name the machine's project:\n%s", strings.Join(c.args, " "), r.all())
 		}
 	}
 	// A third project has neither state nor a stack file, like a fresh clone.
-	third := newTestProject(t)
-	wantAll(t, third.mustOps(t, 2, "down", "--stack", ownedStack, "--yes").all(), "stack "+ownedStack+" does not exist in this project", first.dir)
+	third := newProject(t, ownedStack)
+	wantAll(t, third.mustOps(t, 2, "down", "--yes").all(), "stack "+ownedStack+" does not exist in this project", first.dir)
 	if got := on(t, m, "cat /root/data /run/data"); got != "kept\nkept\n" {
-		t.Errorf("the first project's machine has %q, want its data", got)
+		t.Errorf("first project's machine: got %q, want its original data", got)
 	}
 
 	// down --forget discards the state but keeps the machines.
-	wantAll(t, first.mustOps(t, 0, "down", "--stack", ownedStack, "--yes", "--forget").stdout, "left on owned-1: everything")
-	first.mustOps(t, 0, "up", "--stack", ownedStack, "--no-verify")
+	wantAll(t, first.mustOps(t, 0, "down", "--yes", "--forget").stdout, "left on owned-1: everything")
+	first.mustOps(t, 0, "up", "--no-verify")
 	if got := on(t, m, "cat /root/data /run/data"); got != "kept\nkept\n" {
-		t.Errorf("after its state was given up, the machine has %q, want its data", got)
+		t.Errorf("after down --forget: got %q, want the original data", got)
 	}
 
 	// A colleague shares the first project's state from a separate checkout.
-	first.mustOps(t, 0, "state", "move", "file://"+t.TempDir(), "--stack", ownedStack)
-	colleague := newTestProject(t)
+	first.mustOps(t, 0, "state", "move", "file://"+t.TempDir())
+	colleague := newProject(t, ownedStack)
 	for _, name := range []string{"Pulumi.yaml", "Pulumi." + ownedStack + ".yaml"} {
 		text, err := os.ReadFile(filepath.Join(first.dir, name))
 		if err := errors.Join(err, os.WriteFile(filepath.Join(colleague.dir, name), text, 0o644)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	wantAll(t, colleague.mustOps(t, 1, "down", "--stack", ownedStack, "--yes").all(), "is shared", "belong to the project in "+first.dir)
-	first.mustOps(t, 0, "down", "--stack", ownedStack, "--yes")
+	wantAll(t, colleague.mustOps(t, 1, "down", "--yes").all(), "is shared", "belong to the project in "+first.dir)
+	first.mustOps(t, 0, "down", "--yes")
 	if s, err := testenv.Inspect(t.Context(), ownedStack, "owned-1"); s.Exists || err != nil {
-		t.Errorf("after its own project's down, the machine is %+v, %v", s, err)
+		t.Errorf("after ops down in the owning project: got %+v and error %v, want no container", s, err)
 	}
 
 	// The project directory is deleted and cloned again.
-	first.mustOps(t, 0, "up", "--stack", ownedStack, "--no-verify")
+	first.mustOps(t, 0, "up", "--no-verify")
 	on(t, m, "echo kept | tee /root/data >/run/data")
 	if err := os.RemoveAll(first.dir); err != nil {
 		t.Fatal(err)
 	}
 	first = second
-	wantAll(t, first.mustOps(t, 2, "up", "--stack", ownedStack, "--no-verify").all(), "bin/ops up --stack "+ownedStack+" --claim")
-	first.mustOps(t, 0, "up", "--stack", ownedStack, "--no-verify", "--claim")
+	wantAll(t, first.mustOps(t, 2, "up", "--no-verify").all(), "bin/ops up --stack "+ownedStack+" --claim")
+	first.mustOps(t, 0, "up", "--no-verify", "--claim")
 	if got := on(t, m, "cat /root/data /run/data"); got != "kept\nkept\n" {
-		t.Errorf("the lost project's machine has %q, want its data", got)
+		t.Errorf("after up --claim: got %q, want the original data", got)
 	}
 
 	// Simulate containers that are on another host or were removed manually.
-	first.mustOps(t, 0, "state", "move", "file://"+t.TempDir(), "--stack", ownedStack)
-	sweepOwned(t)
-	wantAll(t, first.mustOps(t, 1, "down", "--stack", ownedStack, "--yes").all(), "is shared", "not on this host")
-	first.mustOps(t, 0, "down", "--stack", ownedStack, "--yes", "--forget")
+	first.mustOps(t, 0, "state", "move", "file://"+t.TempDir())
+	removeContainers(t, ownedStack)
+	wantAll(t, first.mustOps(t, 1, "down", "--yes").all(), "is shared", "not on this host")
+	first.mustOps(t, 0, "down", "--yes", "--forget")
 }

@@ -65,7 +65,7 @@ func TestPacing_Soak(t *testing.T) {
 		c.run(t, 0, "up --yes --no-verify")
 		wantAll(t, c.run(t, 0, "roll --dry-run"), "before each  run on this host: echo", "after each   run on this host: echo")
 		if after := c.pids(t); !slices.Equal(before, after) || len(c.hooks(t)) > 0 {
-			t.Errorf("the processes changed from %q to %q, or a hook ran", before, after)
+			t.Errorf("got PIDs %q and the hooks %q, want %q and no hooks", after, c.hooks(t), before)
 		}
 	})
 	c.kcat(t, "-G", "readers", "-e", "-X", "auto.offset.reset=earliest", "orders")
@@ -107,7 +107,7 @@ func (c pacingCluster) wantEvenLeaders(t *testing.T) {
 			leaders[p.Leader]++
 		}
 		if t.Logf("leaders before %s stopped: %v", machine, leaders); !maps.Equal(leaders, map[int]int{1: 10, 2: 10, 3: 10}) {
-			t.Error("want 10 on each broker")
+			t.Errorf("got the leader counts %v, want 10 on each broker", leaders)
 		}
 	}
 }
@@ -118,7 +118,7 @@ func (c pacingCluster) returnsLeadership(t *testing.T) {
 	out := c.run(t, 0, "up --yes --no-verify")
 	wantAll(t, out, " ms before and ")
 	wantNone(t, out, "cannot restore")
-	c.wantReceipt(t, c.stack)
+	c.forStack(c.stack).wantReceipt(t)
 	c.run(t, 0, "runs show last -o json")
 	if hooks := c.hooks(t); len(hooks) != 6 || !slices.Contains(hooks, "before k-2 2 "+c.stack+"\n") {
 		t.Errorf("got the hooks %q, want two for each broker", hooks)

@@ -31,7 +31,7 @@ func testPackage_WorksWithoutCheckout(t *testing.T) {
 	const in = "cd /root/our/kafka && export NO_COLOR=1 WEIR_FETCHED=/srv/fetched WEIR_SLOW=" + busyHost + " && "
 	step(t, "install the package", func(t *testing.T) {
 		d.install(t, first)
-		built := newTestProject(t).mustOps(t, 0, "version", "--short").stdout
+		built := newProject(t, "").mustOps(t, 0, "version", "--short").stdout
 		wantAll(t, d.run(t, "! command -v go; ops version; weir version --short"), built)
 		// ops must not query the terminal, because reading the reply would consume the user's typeahead.
 		wantNone(t, d.run(t, "TERM=xterm script -qec 'ops version --short' /dev/null | cat -v"), "^[")
@@ -196,10 +196,10 @@ func findPulumi(t *testing.T) string {
 // fetchedSoftware runs ops stack fetch for a new stack of SSH machines and returns the download directory.
 func fetchedSoftware(t *testing.T, m testenv.Machine) string {
 	t.Helper()
-	p, dir := newTestProject(t), t.TempDir()
+	p, dir := newProject(t, "fetched"), t.TempDir()
 	known := newFile(t, "known_hosts", m.Address+" "+m.HostKey+"\n")
 	p.mustOps(t, 0, "init", "fetched", "--machine", m.Address, "--user", "root", "--known-hosts", known, "--key", m.PrivateKeyFile)
-	p.mustOps(t, 0, "fetch", "--stack", "fetched", "--to", dir)
+	p.mustOps(t, 0, "fetch", "--to", dir)
 	return dir
 }
 
@@ -224,7 +224,7 @@ func wantPipeline(t *testing.T, d workstation) {
 		steps = append(steps, step[1]+"shop"+strings.Replace(step[2], " --against HEAD^ --require-harmless", "", 1))
 	}
 	if len(steps) != 3 {
-		t.Fatalf("the manual's workflows have %d steps of ops, want validate, preview and up", len(steps))
+		t.Fatalf("got %d ops steps in the manual's workflows, want validate, preview and up", len(steps))
 	}
 	const checkout = `rm -rf /root/runner && mkdir /root/runner && cd /root/runner && cp /root/our/kafka/Pulumi*.yaml . && export GITHUB_STEP_SUMMARY=summary.md && `
 	const protected = checkout + `export PULUMI_CONFIG_PASSPHRASE="$(cat /root/our/kafka/.weir/passphrase)" && `
@@ -252,6 +252,6 @@ func wantTracked(t *testing.T, d workstation, dir string, want ...string) {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	if got := strings.Fields(string(out)); strings.Join(got, " ") != strings.Join(want, " ") {
-		t.Errorf("Git would track %v, want %v", got, want)
+		t.Errorf("files that Git would track: got %v, want %v", got, want)
 	}
 }

@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -59,7 +58,7 @@ func changedConfig(t *testing.T) string {
 		"      - {name: producer, kind: producer, machine: weir-1, topic: user-behavior-topic}\n": "",
 	} {
 		if strings.Count(config, was) != 1 {
-			t.Fatalf("the shared cluster's config no longer has %q once", was)
+			t.Fatalf("got %d occurrences of %q in the shared cluster's stack file, want 1", strings.Count(config, was), was)
 		}
 		config = strings.Replace(config, was, now, 1)
 	}
@@ -68,11 +67,7 @@ func changedConfig(t *testing.T) string {
 
 func testPreview_MatchesUp(t *testing.T) {
 	p := cluster(t)
-	t.Cleanup(func() {
-		if err := p.write(stackName, stackConfig); err != nil {
-			t.Error(err)
-		}
-	})
+	t.Cleanup(func() { p.setFile(t, stackConfig) })
 	for _, c := range []struct {
 		name, config string
 		// manualChange modifies the machines before the preview.
@@ -86,32 +81,21 @@ func testPreview_MatchesUp(t *testing.T) {
 			[]string{"-log.retention.hours=72", "unset retention.ms", "create Job producer", "start service weir-job-producer.service"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if err := p.write(stackName, c.config); err != nil {
-				t.Fatal(err)
-			}
+			p.setFile(t, c.config)
 			c.manualChange()
-			wantAll(t, p.mustOps(t, 0, "preview", "--stack", stackName).stdout, c.want...)
+			wantAll(t, p.mustOps(t, 0, "preview").stdout, c.want...)
 			var shown previewJSON
-			p.decode(t, &shown, "preview", "--stack", stackName)
-			p.mustOps(t, 0, "up", "--stack", stackName, "--no-verify")
+			p.decode(t, &shown, "preview")
+			p.mustOps(t, 0, "up", "--no-verify")
 			var run runJSON
-			p.decode(t, &run, "runs", "show", "last", "--stack", stackName)
+			p.decode(t, &run, "runs", "show", "last")
 			wantRunMatchesPreview(t, shown, run)
 			if run.Outcome != "done" || run.Who == "" || !strings.HasPrefix(run.Command, "up ") {
-				t.Errorf("the run is logged as %+v", run)
+				t.Errorf("last run: got %+v, want a completed ops up with its user", run)
 			}
 		})
 	}
-	p.mustOps(t, 0, "verify", "--stack", stackName, "--slow", busyHost)
-}
-
-// decode runs an ops command with -o json and unmarshals its output.
-func (p project) decode(t *testing.T, into any, args ...string) {
-	t.Helper()
-	r := p.mustOps(t, 0, append(args, "-o", "json")...)
-	if err := json.Unmarshal([]byte(r.stdout), into); err != nil {
-		t.Fatalf("ops %s: %v\n%s", strings.Join(args, " "), err, r.stdout)
-	}
+	p.mustOps(t, 0, "verify", "--slow", busyHost)
 }
 
 // wantRunMatchesPreview checks that each resource executed exactly the previewed steps. Parallel steps are
@@ -122,7 +106,7 @@ func wantRunMatchesPreview(t *testing.T, shown previewJSON, run runJSON) {
 	for _, r := range shown.Resources {
 		resource := r.Type + " " + r.Name
 		if r.Unknown != "" || r.Order.Unknown != "" {
-			t.Errorf("%s: the preview does not know %s%s", resource, r.Unknown, r.Order.Unknown)
+			t.Errorf("%s: got the unknowns %s%s, want a complete preview", resource, r.Unknown, r.Order.Unknown)
 		}
 		steps := map[string][]planStep{}
 		for _, m := range r.Machines {
@@ -152,16 +136,16 @@ func wantRunMatchesPreview(t *testing.T, shown previewJSON, run runJSON) {
 		}
 	}
 	if len(want) == 0 {
-		t.Error("the preview shows no step")
+		t.Error("got an empty preview, want at least one step")
 	}
 	for key := range got {
 		if _, ok := want[key]; !ok {
-			t.Errorf("%s: done and not shown: %q", key, got[key])
+			t.Errorf("%s: got the steps %q, want none, as in the preview", key, got[key])
 		}
 	}
 	for key, lines := range want {
 		if !slices.Equal(got[key], lines) {
-			t.Errorf("%s:\nshown:\n  %s\ndone:\n  %s", key, strings.Join(lines, "\n  "), strings.Join(got[key], "\n  "))
+			t.Errorf("%s: got the steps\n  %s\nwant those of the preview\n  %s", key, strings.Join(got[key], "\n  "), strings.Join(lines, "\n  "))
 		}
 	}
 }
@@ -169,17 +153,17 @@ func wantRunMatchesPreview(t *testing.T, shown previewJSON, run runJSON) {
 func testRuns_ListsOutcomesIncludingKilledRun(t *testing.T) {
 	p := cluster(t)
 	var list []runJSON
-	p.decode(t, &list, "runs", "--stack", stackName)
+	p.decode(t, &list, "runs")
 	if len(list) < 2 {
-		t.Fatalf("%d runs are listed, want the killed up and the one after it", len(list))
+		t.Fatalf("got %d runs, want the killed update and the next one", len(list))
 	}
 	// These are the two runs that brought up the shared cluster; see cluster.
 	first, second := list[len(list)-1], list[len(list)-2]
 	if first.Outcome != "cut off" || first.Changed.Steps == 0 {
-		t.Errorf("the up that was killed is listed as %+v, want it cut off after some steps", first)
+		t.Errorf("killed update: got %+v, want the outcome \"cut off\" after some steps", first)
 	}
 	if second.Outcome != "done" || second.Changed.Created == 0 {
-		t.Errorf("the up after it is listed as %+v, want it done", second)
+		t.Errorf("next update: got %+v, want the outcome \"done\" with created resources", second)
 	}
-	wantAll(t, p.mustOps(t, 0, "runs", "--stack", stackName).stdout, "cut off", fmt.Sprintf("%d created", second.Changed.Created))
+	wantAll(t, p.mustOps(t, 0, "runs").stdout, "cut off", fmt.Sprintf("%d created", second.Changed.Created))
 }

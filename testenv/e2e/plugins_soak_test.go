@@ -46,7 +46,7 @@ const (
 
 // Two real plugins are added to a cluster under load, and one is removed again.
 func TestPlugins_Lifecycle_Soak(t *testing.T) {
-	k := kraft{project: newTestProject(t)}
+	k := kraft{project: newProject(t, pluginsStack)}
 	for i := range 3 {
 		k.machines = append(k.machines, testenv.Machine{Stack: pluginsStack, Name: fmt.Sprintf("plugins-%d", i+1)})
 		k.brokers = append(k.brokers, fmt.Sprintf("172.30.190.%d:9092", 11+i))
@@ -82,7 +82,7 @@ func TestPlugins_Lifecycle_Soak(t *testing.T) {
 
 	step(t, "missing classes", func(t *testing.T) {
 		declare(t, both, quotas+tieredSettings+"metric.reporters: com.example.Reporter, ")
-		k.wantRefused(t, pluginsStack, "metric.reporters: class com.example.Reporter was not found", "is in the isolated plugin tiered")
+		k.wantRefused(t, "metric.reporters: class com.example.Reporter was not found", "is in the isolated plugin tiered")
 		if locks, _ := filepath.Glob(filepath.Join(k.dir, "locks", "plugin-*.yaml")); len(locks) != 2 {
 			t.Errorf("got the lock files %v, want one for each plugin", locks)
 		}
@@ -91,7 +91,7 @@ func TestPlugins_Lifecycle_Soak(t *testing.T) {
 	step(t, "add", func(t *testing.T) {
 		declare(t, both, quotas+tieredSettings+tieredClassPath)
 		t.Log(up(t))
-		k.wantReceipt(t, pluginsStack)
+		k.wantReceipt(t)
 		wantThrottled(t, k.brokers, "throttled", true)
 	})
 
@@ -108,7 +108,7 @@ func TestPlugins_Lifecycle_Soak(t *testing.T) {
 
 	step(t, "remove", func(t *testing.T) {
 		declare(t, tieredPlugin, quotas+tieredSettings+tieredClassPath)
-		k.wantRefused(t, pluginsStack, "client.quota.callback.class: class "+quotaCallback+" was not found")
+		k.wantRefused(t, "client.quota.callback.class: class "+quotaCallback+" was not found")
 		declare(t, tieredPlugin, tieredSettings+tieredClassPath)
 		wantNone(t, up(t), "cannot check")
 		wantThrottled(t, k.brokers, "unthrottled", false)

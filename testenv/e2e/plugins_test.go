@@ -47,7 +47,7 @@ func wantThrottled(t *testing.T, brokers []string, topic string, want bool) {
 	})
 	t.Logf("the producer was throttled for %d ms", longest)
 	if (longest > 0) != want {
-		t.Errorf("the producer was throttled for %d ms, want throttling: %t", longest, want)
+		t.Errorf("got a throttle time of %d ms, want throttling: %t", longest, want)
 	}
 }
 
@@ -65,13 +65,12 @@ func createPartition(t *testing.T, brokers []string, topic string, settings map[
 }
 
 // wantRefused checks that `ops up` fails with the given findings of the class check, and restarts no broker.
-func (k kraft) wantRefused(t *testing.T, stack string, findings ...string) {
+func (k kraft) wantRefused(t *testing.T, findings ...string) {
 	t.Helper()
-	before := k.processes(t)
-	output := k.mustOps(t, 1, "up", "--stack", stack, "--no-verify").all()
-	t.Log(output)
+	before := k.mainPIDs(t, kafkaUnit)
+	output := k.mustOps(t, 1, "up", "--no-verify").all()
 	wantAll(t, output, append(findings, "no services were changed", "docs/plugins.md#missing-classes")...)
-	if after := k.processes(t); !slices.Equal(before, after) {
-		t.Errorf("the brokers' processes are %v, were %v", after, before)
+	if after := k.mainPIDs(t, kafkaUnit); !slices.Equal(before, after) {
+		t.Errorf("after the refusal: got PIDs %v, want %v", after, before)
 	}
 }

@@ -78,7 +78,7 @@ func (c powerCut) survive(t *testing.T, k kraft, run int) {
 		on(t, k.machines[i], "systemctl start "+c.units())
 	}
 	if len(c.back) > 1 { // with a controller quorum, Kafka notices that the third broker is down
-		eventually(t, "the brokers that are back answer", func() bool { return len(leaders(k.brokers[c.back[0]], topics)) == len(topics) })
+		eventually(t, "the restarted brokers respond", func() bool { return len(leaders(k.brokers[c.back[0]], topics)) == len(topics) })
 	}
 	lostTopics := k.recover(t)
 	for topic := range topics {
@@ -87,7 +87,7 @@ func (c powerCut) survive(t *testing.T, k kraft, run int) {
 		case !slices.Contains(lostTopics, topic):
 			h.wantMessages(t, topic, countedMessages)
 		case topic != fmt.Sprintf("once-%d", run):
-			t.Errorf("%s was to be given up, and others have copies of it", topic)
+			t.Errorf("got advice to accept the loss of %s, want none, because it has other replicas", topic)
 		}
 	}
 }
@@ -96,7 +96,7 @@ func (c powerCut) survive(t *testing.T, k kraft, run int) {
 // lost.
 func (k kraft) recover(t *testing.T) (lostTopics []string) {
 	t.Helper()
-	args := []string{"up", "--stack", kraftStack, "--no-verify", "--yes"}
+	args := []string{"up", "--no-verify", "--yes"}
 	const attempts = 6
 	for range attempts {
 		r, err := k.ops(t.Context(), args...)
@@ -125,10 +125,10 @@ func (k kraft) recover(t *testing.T) (lostTopics []string) {
 			advised = true
 		}
 		if !advised {
-			t.Fatal("ops up failed, and advised nothing")
+			t.Fatal("got a failure of ops up without a hint, want a command to run")
 		}
 	}
-	t.Fatalf("the cluster is not back after %d attempts", attempts)
+	t.Fatalf("got %d failed updates, want the hints to recover the cluster", attempts)
 	return nil
 }
 
@@ -189,6 +189,6 @@ func leaders(broker string, topics map[string][]int32) map[string]int32 {
 // disk.
 func testPowerFailure_NothingIsLostSilently(t *testing.T) {
 	k := newKraft(t, "4.4.0")
-	k.up(t, "--no-verify")
+	k.mustOps(t, 0, "up", "--no-verify")
 	powerCut{back: []int{0, 1}, damaged: 2}.survive(t, k, 0)
 }

@@ -32,7 +32,7 @@ func (p project) preflight(t *testing.T, code int, args ...string) preflightRepo
 		t.Fatalf("preflight -o json: %v\n%s", err, c.all())
 	}
 	if c.Fit != (code == 0) {
-		t.Errorf("exit code %d and fit %v", code, c.Fit)
+		t.Errorf("got exit code %d and fit=%v, want them to agree", code, c.Fit)
 	}
 	return c
 }
@@ -94,7 +94,7 @@ func mounted(options, dir string) func(*testing.T, testenv.Machine) {
 func testPreflight_ReportsMachineAndCheck(t *testing.T) {
 	machines := bareMachines(t, 1, 2)
 	first, second := machines[0], machines[1]
-	p := newTestProject(t)
+	p := newProject(t, "refused")
 	for _, c := range []struct {
 		name, rest, second string
 		arrange            func(*testing.T, testenv.Machine)
@@ -150,16 +150,16 @@ timeout 60 sh -c 'until ss -ltn | grep -q :9391; do sleep 0.1; done'`)
 				c.arrange(t, second)
 			}
 			code := map[bool]int{true: 10, false: 0}[c.severity == "refuse"]
-			got := p.preflight(t, code, "--stack", "refused")
+			got := p.preflight(t, code)
 			if c.check != "" {
 				if f := got.finding(c.check, second.Name, c.severity); !strings.Contains(f.Found, c.wantFound) {
-					t.Errorf("want check %s to %s %s, as %q; got\n%s", c.check, c.severity, second.Name, c.wantFound, got.stdout)
+					t.Errorf("got this report, want a finding of check %s with severity %s for %s that contains %q:\n%s", c.check, c.severity, second.Name, c.wantFound, got.stdout)
 				}
 			}
 			for _, other := range got.refused() {
 				// An address that belongs to no machine also fails the reachability check.
 				if other != c.check && !(c.check == "names" && other == "reach") {
-					t.Errorf("check %s refuses too:\n%s", other, got.stdout)
+					t.Errorf("got a failure of check %s too, want it to pass:\n%s", other, got.stdout)
 				}
 			}
 		})
@@ -169,11 +169,11 @@ timeout 60 sh -c 'until ss -ltn | grep -q :9391; do sleep 0.1; done'`)
 func testPreflight_DoesNotModifyMachines(t *testing.T) {
 	machines := bareMachines(t, 1, 2)
 	first, second := machines[0], machines[1]
-	p := newTestProject(t)
+	p := newProject(t, "refused")
 	refusal{}.write(t, p, map[string]any{"first": first, "second": second})
 	withoutJava(t, first, second) // makes preflight query the package manager too
 	before := []string{fingerprint(t, first), fingerprint(t, second)}
-	r := p.mustOps(t, 10, "preflight", "--stack", "refused")
+	r := p.mustOps(t, 10, "preflight")
 	wantAll(t, r.stdout, "FAILED   java ", "bare-2: cannot install openjdk-17-jre-headless", "are NOT ready: 1 error,")
 	wantUnchanged(t, first, before[0])
 	wantUnchanged(t, second, before[1])
@@ -181,28 +181,27 @@ func testPreflight_DoesNotModifyMachines(t *testing.T) {
 
 func testPreflight_WorksWithoutProjectOrContainers(t *testing.T) {
 	m := bareMachine(t, 1)
-	p := newTestProject(t)
+	p := newProject(t, "refused")
 	elsewhere := newFile(t, "Pulumi.elsewhere.yaml", fmt.Sprintf(
 		"config:\n  weir:cluster:\n    machines: [{name: bare-1, address: %s}]\n    ssh: {privateKeyFile: %s, knownHosts: %s}\n", m.Address, m.PrivateKeyFile, m.KnownHosts))
 	p.preflight(t, 0, "--stack-file", elsewhere)
 
 	// Containers that do not exist yet are accepted, because up would create them.
-	if err := p.write("unmade", strings.ReplaceAll(stackConfig, "172.30.78.", "172.30.250.")); err != nil {
-		t.Fatal(err)
-	}
-	r := p.mustOps(t, 0, "preflight", "--stack", "unmade")
+	p = p.forStack("unmade")
+	p.setFile(t, strings.ReplaceAll(stackConfig, "172.30.78.", "172.30.250."))
+	r := p.mustOps(t, 0, "preflight")
 	wantAll(t, r.stdout, "weir-1, weir-2, weir-3: container is missing or stopped; `bin/ops up --stack unmade` will create and start it", "no machine is reachable", "are ready")
 }
 
 func testPreflight_UsesSudoPasswordSecret(t *testing.T) {
 	machines := bareMachines(t, 1, 2)
 	newUsers(t, machines[1])
-	p := newTestProject(t)
-	p.pulumi(t, "", "stack", "init", "--no-select", "refused")
+	p := newProject(t, "refused")
+	p.initPulumiStack(t)
 	refusal{
 		second:  "{name: bare-2, address: {{.second.Address}}, hostKey: {{.second.HostKey}}, user: anna}",
 		secrets: map[string]string{"sudoPassword": usersPassword},
 	}.write(t, p, map[string]any{"first": machines[0], "second": machines[1]})
-	r := p.preflight(t, 0, "--stack", "refused")
+	r := p.preflight(t, 0)
 	wantNone(t, r.all(), usersPassword)
 }

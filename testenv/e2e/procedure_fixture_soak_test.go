@@ -7,13 +7,11 @@ import "testing"
 // newProcedureCluster returns an empty project. Its machines are removed when the test ends.
 func newProcedureCluster(t *testing.T) procedureCluster {
 	t.Helper()
-	sweepProcedureStack(t) // clean up after a killed run
-	c := procedureCluster{newTestProject(t), new(layout)}
+	c := procedureCluster{newProject(t, procedureStack).withContainers(t, "node-", 3), new(layout)}
 	t.Cleanup(func() {
 		if t.Failed() {
 			c.logJournals(t)
 		}
-		sweepProcedureStack(t)
 	})
 	return c
 }

@@ -11,8 +11,6 @@ import (
 	"time"
 
 	"github.com/IBM/sarama"
-
-	"weir/testenv"
 )
 
 // procedureStack is the stack of a cluster that goes through multi-step procedures.
@@ -102,33 +100,22 @@ func sharedProcedureCluster(t *testing.T, want layout) procedureCluster {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := newProject(dir)
+	p, err := projectIn(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	currentProcedureCluster = procedureCluster{p, new(layout)}
+	currentProcedureCluster = procedureCluster{p.forStack(procedureStack).namingContainers("node-", 3), new(layout)}
 	currentProcedureCluster.install(t, want)
 	return currentProcedureCluster
 }
 
 func removeSharedProcedureCluster(t *testing.T) {
 	t.Helper()
-	sweepProcedureStack(t)
+	removeContainers(t, procedureStack)
 	if err := os.RemoveAll(currentProcedureCluster.dir); err != nil { // does nothing for ""
 		t.Error(err)
 	}
 	currentProcedureCluster = procedureCluster{}
-}
-
-func sweepProcedureStack(t *testing.T) {
-	t.Helper()
-	if _, err := testenv.Sweep(cleanupContext(t), procedureStack); err != nil {
-		t.Error(err)
-	}
-}
-
-func (procedureCluster) machine(n int) testenv.Machine {
-	return testenv.Machine{Stack: procedureStack, Name: fmt.Sprint("node-", n)}
 }
 
 func (procedureCluster) address(n, port int) string {
@@ -145,7 +132,7 @@ func (c procedureCluster) addresses(machines, port int) (all []string) {
 
 // nodes returns the machines of a layout and their plaintext listeners.
 func (c procedureCluster) nodes() kraft {
-	return kraft{project: c.project, machines: []testenv.Machine{c.machine(1), c.machine(2), c.machine(3)}, brokers: c.addresses(3, 9092)}
+	return kraft{project: c.project, brokers: c.addresses(3, 9092)}
 }
 
 // logJournals logs the recent warnings and errors of the nodes.
@@ -159,49 +146,24 @@ func (c procedureCluster) logJournals(t *testing.T) {
 
 func (c procedureCluster) declareLayout(t *testing.T, l layout) {
 	t.Helper()
-	if err := c.write(procedureStack, l.stackFile()); err != nil {
-		t.Fatal(err)
-	}
+	c.setFile(t, l.stackFile())
 	*c.declared = l
 }
 
 func (c procedureCluster) install(t *testing.T, l layout) {
 	t.Helper()
 	c.declareLayout(t, l)
-	c.run(t, "up", "--yes", "--no-verify")
-}
-
-// run runs an ops command that must succeed, and logs its output.
-func (c procedureCluster) run(t *testing.T, args ...string) string {
-	t.Helper()
-	return c.expect(t, 0, args...)
-}
-
-// expect runs an ops command that must exit with code, and logs its output.
-func (c procedureCluster) expect(t *testing.T, code int, args ...string) string {
-	t.Helper()
-	began := time.Now()
-	out := c.mustOps(t, code, append(args, "--stack", procedureStack)...).all()
-	t.Logf("ops %s took %s:\n%s", strings.Join(args, " "), time.Since(began).Round(time.Second), out)
-	return out
-}
-
-// killWhen runs an ops command, and kills it as soon as when returns true.
-func (c procedureCluster) killWhen(t *testing.T, when func(context.Context) bool, args ...string) {
-	t.Helper()
-	if err := killOpsWhen(t, c.project, when, append(args, "--stack", procedureStack)...); err != nil {
-		t.Fatal(err)
-	}
+	c.mustOps(t, 0, "up", "--yes", "--no-verify")
 }
 
 // killAfterFirstRestart runs an ops command, and kills it as soon as one broker has a new process.
 func (c procedureCluster) killAfterFirstRestart(t *testing.T, args ...string) {
 	t.Helper()
-	before := c.nodes().processes(t)
+	before := c.nodes().mainPIDs(t, kafkaUnit)
 	notRestarted := func(pid, was string) bool { return pid == was || pid == "0" }
 	c.killWhen(t, func(context.Context) bool {
 		time.Sleep(time.Second) // polling through Docker is expensive
-		return !slices.EqualFunc(c.nodes().processes(t), before, notRestarted)
+		return !slices.EqualFunc(c.nodes().mainPIDs(t, kafkaUnit), before, notRestarted)
 	}, args...)
 }
 
@@ -209,13 +171,13 @@ func (c procedureCluster) killAfterFirstRestart(t *testing.T, args ...string) {
 func (c procedureCluster) clientConfig(t *testing.T, user string) *sarama.Config {
 	t.Helper()
 	config := loadConfig()
-	config.Net.TLS.Enable, config.Net.TLS.Config = true, userTLSConfig(t, c.ca(t, procedureStack), user, time.Now())
+	config.Net.TLS.Enable, config.Net.TLS.Config = true, userTLSConfig(t, c.ca(t), user, time.Now())
 	return config
 }
 
 // wantSettled checks that the cluster is healthy, and that the procedure left nothing for ops up to do.
 func (c procedureCluster) wantSettled(t *testing.T) {
 	t.Helper()
-	c.run(t, "verify", "--exit-when-healthy")
-	wantAll(t, c.run(t, "up", "--no-verify"), "no changes, checked in")
+	c.mustOps(t, 0, "verify", "--exit-when-healthy")
+	wantAll(t, c.mustOps(t, 0, "up", "--no-verify").all(), "no changes, checked in")
 }

@@ -13,10 +13,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"weir/provision/kafka/client/adminapi"
-	"weir/testenv"
 )
 
 // programNetwork holds the first three octets of the subnet of a [programStack].
@@ -46,7 +44,7 @@ type programFile struct {
 
 // programStack is a stack that only the Pulumi CLI updates. kafka and config are parts of Cluster.
 type programStack struct {
-	shell
+	project
 	programFile
 	kafka  section
 	config map[string]string
@@ -60,7 +58,7 @@ var programBinary = sync.OnceValues(func() (string, error) {
 	return binary, nil
 })
 
-// installedProvider is the package's directory for the provider. [shell.save] replaces it with the checkout's.
+// installedProvider is the package's directory for the provider. [project.save] replaces it with the checkout's.
 const installedProvider = "/usr/lib/weir"
 
 // programProject returns the Pulumi.yaml for a compiled program and a provider's directory.
@@ -75,8 +73,8 @@ func newProgramStack(t *testing.T, machines int, topics ...section) *programStac
 	if err != nil {
 		t.Fatal(err)
 	}
-	project := programProject(binary, installedProvider)
-	s := &programStack{shell: inProject(t, stackName+"-program", map[string]string{"Pulumi.yaml": project}), config: maps.Clone(componentConfig)}
+	file := programProject(binary, installedProvider)
+	s := &programStack{project: inProject(t, stackName+"-program", map[string]string{"Pulumi.yaml": file}), config: maps.Clone(componentConfig)}
 	s.kafka = section{"version": "4.4.0", "mode": "kraft", "heap": "320m", "jvmOptions": componentJVM, "config": s.config, "tls": section{}, "security": section{}}
 	s.programFile = programFile{Network: programNetwork, Machines: machines, Resource: "events", Cluster: section{
 		"name": "events", "kafka": s.kafka, "topics": topics, "users": section{"shop": section{"read": []string{"*"}, "write": []string{"*"}}},
@@ -105,9 +103,7 @@ func (s *programStack) saveProgram(t *testing.T) {
 func (s *programStack) run(t *testing.T, code int, line string) string {
 	t.Helper()
 	s.saveProgram(t)
-	start := time.Now()
-	output := s.must(t, code, line).all()
-	t.Logf("%s (%s)\n%s", line, time.Since(start).Round(time.Second), output)
+	output := s.shell(t, code, line).all()
 	wantNone(t, output, "ops up", "ops preview")
 	return output
 }
@@ -119,7 +115,7 @@ func suggested(t *testing.T, output, start string) string {
 	t.Helper()
 	command := regexp.MustCompile(regexp.QuoteMeta(start) + "[^`\n]*").FindString(output)
 	if command == "" {
-		t.Fatalf("got no command that starts with %q in:\n%s", start, output)
+		t.Fatalf("got this output, want a command that starts with %q:\n%s", start, output)
 	}
 	return command
 }
@@ -133,31 +129,31 @@ func (s *programStack) killBeforeDeletions(t *testing.T, line string) {
 	ctx, cancel := context.WithTimeout(t.Context(), opsTimeout)
 	defer cancel()
 	var output bytes.Buffer
-	cmd := s.command(ctx, line)
+	cmd := s.shellCommand(ctx, t, line)
 	cmd.Stdout, cmd.Stderr = &output, &output
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Run() }()
 	eventuallyWithin(t, opsTimeout, "the update has created everything", func() bool {
 		if len(ended) > 0 {
-			t.Fatalf("the update ended early: %v\n%s", <-ended, &output)
+			t.Fatalf("got an early exit (%v), want the update to wait before its deletions:\n%s", <-ended, &output)
 		}
-		return os.Remove(filepath.Join(s.p.dir, "held")) == nil
+		return os.Remove(filepath.Join(s.dir, "held")) == nil
 	})
-	if err := s.p.killAll(); err != nil {
+	if err := s.killAll(); err != nil {
 		t.Fatal(err)
 	}
 	<-ended
 	s.run(t, 0, "pulumi cancel --yes")
 }
 
-// login returns the brokers and the credentials of the user shop from the stack's outputs.
-func (s shell) login(t *testing.T) ([]string, adminapi.Login) {
+// outputLogin returns the brokers and the credentials of the user shop from the stack's outputs.
+func (s project) outputLogin(t *testing.T) ([]string, adminapi.Login) {
 	t.Helper()
 	var outputs struct {
 		BootstrapServers, CACertificate string
 		Users                           map[string]struct{ Mechanism, Password string }
 	}
-	if err := json.Unmarshal([]byte(s.must(t, 0, "pulumi stack output --json --show-secrets").stdout), &outputs); err != nil {
+	if err := json.Unmarshal([]byte(s.shell(t, 0, "pulumi stack output --json --show-secrets").stdout), &outputs); err != nil {
 		t.Fatal(err)
 	}
 	shop := outputs.Users["shop"]
@@ -168,7 +164,7 @@ func (s shell) login(t *testing.T) ([]string, adminapi.Login) {
 func (s *programStack) fill(t *testing.T, topics ...string) (all []*ledger) {
 	t.Helper()
 	config := loadConfig()
-	brokers, login := s.login(t)
+	brokers, login := s.outputLogin(t)
 	if login.Password != "" {
 		if err := login.Apply(config); err != nil {
 			t.Fatal(err)
@@ -180,10 +176,6 @@ func (s *programStack) fill(t *testing.T, topics ...string) (all []*ledger) {
 		all = append(all, l)
 	}
 	return all
-}
-
-func (s *programStack) machine(n int) testenv.Machine {
-	return testenv.Machine{Stack: s.stack, Name: fmt.Sprint("k-", n)}
 }
 
 // handOverEverything renames and replaces every resource in each way, and calls check after each.

@@ -20,7 +20,7 @@ func TestProgram_Lifecycle_Soak(t *testing.T) {
 		return output
 	}
 	up(t, "pulumi up")
-	brokers, _ := s.login(t)
+	brokers, _ := s.outputLogin(t)
 	anonymous := startLoadOn(t, "anonymous", brokers, loadConfig())
 	step(t, "migrate", func(t *testing.T) {
 		s.kafka["mode"] = "kraft"
@@ -37,7 +37,7 @@ func TestProgram_Lifecycle_Soak(t *testing.T) {
 		up(t, "pulumi up")
 	})
 	config := loadConfig()
-	brokers, login := s.login(t)
+	brokers, login := s.outputLogin(t)
 	if err := login.Apply(config); err != nil {
 		t.Fatal(err)
 	}
@@ -52,7 +52,7 @@ func TestProgram_Lifecycle_Soak(t *testing.T) {
 		wantAll(t, s.run(t, 0, "pulumi preview"), "the update moves replicas to broker 3", "to copy for")
 		wantAll(t, up(t, suggested(t, up(t, "pulumi up"), "WEIR_REBALANCE=events pulumi up")), "complete: moved")
 		if held := on(t, s.machine(4), "ls /var/lib/weir/kafka"); !strings.Contains(held, "orders-") && !strings.Contains(held, "anonymous-") {
-			t.Errorf("the new broker has no replica of either topic:\n%s", held)
+			t.Errorf("got these replicas on the new broker, want one of orders or anonymous:\n%s", held)
 		}
 	})
 	step(t, "shrink", func(t *testing.T) {

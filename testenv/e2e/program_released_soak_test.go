@@ -17,7 +17,7 @@ func TestProgram_UpgradesFromRelease_Soak(t *testing.T) {
 	oldProgram, newProgram := buildProgramIn(t, filepath.Dir(released)), buildProgramIn(t, repositoryOf(t))
 	s.save(t, "Pulumi.yaml", programProject(oldProgram, released))
 	s.saveProgram(t)
-	s.must(t, 0, pulumiUp)
+	s.shell(t, 0, pulumiUp)
 	brokers := func(t *testing.T) (invocations string) {
 		for n := 1; n <= s.Machines; n++ {
 			invocations += on(t, s.machine(n), "systemctl show --property InvocationID weir-kafka")

@@ -79,27 +79,27 @@ outputs:
 
 func TestProgram_LowLevelRepair_Soak(t *testing.T) {
 	s := withYAMLHost(t, inProject(t, "e2e-low-level", map[string]string{"Pulumi.yaml": lowLevelProgram()}))
-	s.must(t, 0, "pulumi stack init "+s.stack+" && "+pulumiUp)
+	s.shell(t, 0, "pulumi stack init "+s.stack+" && "+pulumiUp)
 	wantRepairable(t, s)
 }
 
 var advisedRepair = regexp.MustCompile("(?:next +|is not running\nhint: .* run )`?((?:bin/ops repair|pulumi up)[^`\n]*)")
 
 // wantRepairable damages the cluster of a custom program, and runs the advice of ops as printed.
-func wantRepairable(t *testing.T, s shell) {
+func wantRepairable(t *testing.T, s project) {
 	const verify = "ops verify --only machines,zookeeper,brokers,partitions,disk"
 	l := newLedger("orders", strings.Fields(perMachine(customNetwork+".1#:9092 ")), loadConfig())
 	l.mustWrite(t)
 	damaged := testenv.Machine{Stack: s.stack, Name: "k-2"}
 	follow := func(t *testing.T, check, flags string) string {
-		report := s.must(t, 10, check).all()
+		report := s.shell(t, 10, check).all()
 		advice := advisedRepair.FindStringSubmatch(report)
 		if advice == nil {
 			t.Fatalf("got no advice, want a repair or an update:\n%s", report)
 		}
-		output := s.must(t, 0, advice[1]+flags).all()
+		output := s.shell(t, 0, advice[1]+flags).all()
 		t.Logf("%s\n%s", report, output)
-		s.must(t, 0, verify+" --exit-when-healthy --interval 1s --timeout 90s")
+		s.shell(t, 0, verify+" --exit-when-healthy --interval 1s --timeout 90s")
 		return output
 	}
 	step(t, "damaged ZooKeeper member", func(t *testing.T) {
@@ -108,9 +108,9 @@ func wantRepairable(t *testing.T, s shell) {
 	})
 	step(t, "damaged replica", func(t *testing.T) {
 		on(t, damaged, "rm "+kafkaData+"/orders-0/*.log")
-		wantAll(t, s.must(t, pulumiFailed, "sed -i s/320m/321m/ Pulumi*.yaml && "+pulumiUp).all(), "before any broker restarts", "ops repair")
-		s.must(t, 0, "sed -i s/321m/320m/ Pulumi*.yaml")
-		wantAll(t, s.must(t, 0, "ops repair --dry-run").all(), "to rebuild 1 replica")
+		wantAll(t, s.shell(t, pulumiFailed, "sed -i s/320m/321m/ Pulumi*.yaml && "+pulumiUp).all(), "before any broker restarts", "ops repair")
+		s.shell(t, 0, "sed -i s/321m/320m/ Pulumi*.yaml")
+		wantAll(t, s.shell(t, 0, "ops repair --dry-run").all(), "to rebuild 1 replica")
 		output := follow(t, verify, " --yes")
 		wantAll(t, output, "kafka on k-2: rebuilt 1 replica", "is healthy")
 		wantNone(t, output, "no changes")
@@ -119,6 +119,6 @@ func wantRepairable(t *testing.T, s shell) {
 		on(t, damaged, "systemctl stop weir-kafka")
 		follow(t, "ops repair --yes", " --yes --skip-preview")
 	})
-	wantAll(t, s.must(t, 1, "ops repair --certificates").stderr, "pulumi up --stack "+s.stack+" --refresh")
+	wantAll(t, s.shell(t, 1, "ops repair --certificates").stderr, "pulumi up --stack "+s.stack+" --refresh")
 	l.check(t)
 }

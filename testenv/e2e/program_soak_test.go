@@ -16,12 +16,12 @@ func TestProgram_Repair_Soak(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	signer := raftCluster{project: s.p, ca: ca}
+	signer := raftCluster{project: s.project, ca: ca}
 	signer.signFor(t, certificate.Validity{NotBefore: time.Now().Add(-8 * time.Hour), NotAfter: time.Now().Add(3 * time.Hour)})
 	s.save(t, "team.yaml", "topics: [{name: team, partitions: 1}]\n")
 	s.kafka["tls"], s.Cluster["include"], s.Topic = section{"authority": "ca.pem", "sign": "sh sign.sh"}, []string{"team.yaml"}, "invoices"
 	s.run(t, 0, pulumiUp)
-	ledgers, outputs := s.fill(t, "logs", "invoices"), s.must(t, 0, "pulumi stack output --json").stdout
+	ledgers, outputs := s.fill(t, "logs", "invoices"), s.shell(t, 0, "pulumi stack output --json").stdout
 	signer.signFor(t, certificate.Validity{NotBefore: time.Now().Add(-time.Minute), NotAfter: time.Now().Add(renewedPeriod)})
 	s.save(t, "team.yaml", "topics: [{name: unreviewed, partitions: 1}]\n")
 	s.config["log.retention.ms"], s.Topic = "1", ""
@@ -46,7 +46,7 @@ func TestProgram_Repair_Soak(t *testing.T) {
 		for _, l := range ledgers {
 			l.check(t)
 		}
-		if got := s.must(t, 0, "pulumi stack output --json").stdout; got != outputs {
+		if got := s.shell(t, 0, "pulumi stack output --json").stdout; got != outputs {
 			t.Errorf("got the outputs %s, want %s", got, outputs)
 		}
 		s.save(t, "team.yaml", "topics: [{name: team, partitions: 1}]\n")

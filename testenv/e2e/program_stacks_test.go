@@ -25,14 +25,14 @@ func (s *programStack) inApplication(t *testing.T, code int, line string, topics
 
 // initApplication gives the second stack the credentials of the user shop.
 func (s *programStack) initApplication(t *testing.T) {
-	brokers, login := s.login(t)
-	s.must(t, 0, "pulumi stack init application --no-select && pulumi config set-all --stack application "+remote.QuoteAll(
+	brokers, login := s.outputLogin(t)
+	s.shell(t, 0, "pulumi stack init application --no-select && pulumi config set-all --stack application "+remote.QuoteAll(
 		"--plaintext", "weir:bootstrapServers="+strings.Join(brokers, ","), "--plaintext", "weir:username=shop",
 		"--plaintext", "weir:saslMechanism="+login.Mechanism, "--secret", "weir:password="+login.Password))
 	failure := s.inApplication(t, pulumiFailed, "pulumi preview", section{"name": "shop.new", "partitions": 1})
 	wantAll(t, failure, "check that caCertificate")
 	wantNone(t, failure, "ssl.")
-	s.must(t, 0, "pulumi config set-all --stack application --plaintext "+remote.Quote("weir:caCertificate="+login.Authority))
+	s.shell(t, 0, "pulumi config set-all --stack application --plaintext "+remote.Quote("weir:caCertificate="+login.Authority))
 }
 
 func testProgram_DeletesOnlyItsOwnTopics(t *testing.T) {

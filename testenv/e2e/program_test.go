@@ -14,7 +14,7 @@ func testProgram_KeepsDeclaredObjects(t *testing.T) {
 	wantAll(t, s.run(t, 0, pulumiUp), "deleteData is set, so removing this resource later deletes its data")
 	const broker = "systemctl show --property InvocationID weir-kafka"
 	ledgers, started := s.fill(t, "swap", "invoices", "invoices-retries"), on(t, s.machine(1), broker)
-	_, login := s.login(t)
+	_, login := s.outputLogin(t)
 	check := func(t *testing.T) {
 		for _, l := range ledgers {
 			l.check(t)
@@ -39,13 +39,13 @@ func testProgram_KeepsDeclaredObjects(t *testing.T) {
 		s.run(t, 0, pulumiUp+" --replace '**/shop'")
 		wantNone(t, s.run(t, 0, "ops topic list"), "invoices")
 		if err := ledgers[0].write(1); err == nil {
-			t.Error("the replaced user can still write, want that ACL revoked")
+			t.Error("got a successful write by the replaced user, want that ACL revoked")
 		}
 		if found, _, err := ledgers[0].read(t.Context()); err != nil || len(found) == 0 {
 			t.Errorf("got %d records and error %v, want the user to keep reading", len(found), err)
 		}
-		if _, now := s.login(t); now != login {
-			t.Error("the outputs have another password or CA than before the replacements")
+		if _, now := s.outputLogin(t); now != login {
+			t.Error("got another password or CA after the replacements, want the same outputs")
 		}
 	})
 	step(t, "a rename with other edits", func(t *testing.T) {
@@ -185,7 +185,7 @@ func testProgram_ConfirmsIrreversibleSteps(t *testing.T) {
 		s.run(t, 0, suggested(t, s.run(t, 0, pulumiUp), "WEIR_DISCONNECT_CLIENTS=events pulumi up")+" --yes --skip-preview")
 		wantNone(t, on(t, s.machine(1), "grep ^listeners= /etc/weir/kafka/server.properties"), ":9092")
 		var login adminapi.Login
-		l.brokers, login = s.login(t)
+		l.brokers, login = s.outputLogin(t)
 		if err := login.Apply(l.config); err != nil {
 			t.Fatal(err)
 		}

@@ -18,50 +18,50 @@ import (
 func testQuorumRecovery_ResumesAfterKill(t *testing.T) {
 	c := sharedProcedureCluster(t, securedLayout)
 	orders := newLedger("orders", c.addresses(3, kafka.DefaultTLSPort), c.clientConfig(t, procedureUser))
-	login := c.login(t, procedureStack, procedureUser)
+	login := c.login(t, procedureUser)
 	orders.mustWrite(t)
 	orders.committedOffset(t, 42)
-	acls := c.run(t, "acl", "list")
-	c.run(t, "topic", "create", "unreplicated", "--partitions", "9", "--replication-factor", "1", "--yes")
+	acls := c.mustOps(t, 0, "acl", "list").all()
+	c.mustOps(t, 0, "topic", "create", "unreplicated", "--partitions", "9", "--replication-factor", "1", "--yes")
 
 	stopped := make(chan error, 1)
 	go func() { stopped <- orders.write(1_000_000) }()
-	wantAll(t, c.run(t, c.recoverArgs(2, 3)...), "nothing to recover")
+	wantAll(t, c.mustOps(t, 0, c.recoverArgs(2, 3)...).all(), "nothing to recover")
 	c.loseDisks(t, kafka.Unit, 2, 3)
 	t.Logf("the load ended with: %v", <-stopped)
 
 	const command = "--lost node-2 --lost node-3"
-	refusal := c.expect(t, 1, "up", "--yes")
+	refusal := c.mustOps(t, 1, "up", "--yes").all()
 	wantAll(t, refusal, "ops quorum recover", command)
 	wantNone(t, refusal, "mv -T", "rm -f")
-	wantAll(t, c.expect(t, 10, "doctor"), "the quorum is lost", command)
-	wantAll(t, c.run(t, "quorum", "recover", "--lost", "node-2,node-3", "--dry-run"), "6 of ", "partitions at risk", "no surviving replica")
+	wantAll(t, c.mustOps(t, 10, "doctor").all(), "the quorum is lost", command)
+	wantAll(t, c.mustOps(t, 0, "quorum", "recover", "--lost", "node-2,node-3", "--dry-run").all(), "6 of ", "partitions at risk", "no surviving replica")
 
 	c.killRecovery(t, "node-1: started", 2, 3)
-	wantAll(t, c.expect(t, 1, "up", "--yes"), "has not finished", command)
-	wantAll(t, c.expect(t, 1, "roll", "--yes"), "the quorum recovery has not finished", command)
+	wantAll(t, c.mustOps(t, 1, "up", "--yes").all(), "has not finished", command)
+	wantAll(t, c.mustOps(t, 1, "roll", "--yes").all(), "the quorum recovery has not finished", command)
 	for _, n := range []int{2, 3} {
 		on(t, c.machine(n), "test ! -e /var/lib/weir/kafka/meta.properties")
 	}
-	resumed := c.run(t, c.recoverArgs(2, 3)...)
+	resumed := c.mustOps(t, 0, c.recoverArgs(2, 3)...).all()
 	wantAll(t, resumed, "resume the interrupted recovery", "the quorum has 3 voters")
 	wantNone(t, resumed, "warning")
-	wantAll(t, c.run(t, "topic", "elect", "--unclean", "unreplicated", "--dry-run"), "every partition has a leader")
-	wantAll(t, c.run(t, c.recoverArgs(2, 3)...), "nothing to recover")
+	wantAll(t, c.mustOps(t, 0, "topic", "elect", "--unclean", "unreplicated", "--dry-run").all(), "every partition has a leader")
+	wantAll(t, c.mustOps(t, 0, c.recoverArgs(2, 3)...).all(), "nothing to recover")
 	on(t, c.machine(1), "tar -tzf /var/lib/weir/metadata-backup/*.tar.gz meta.properties")
 
 	orders.check(t)
 	if got := orders.committedOffset(t, 0); got != 42 {
-		t.Errorf("committed offset %d, want 42", got)
+		t.Errorf("got committed offset %d, want 42", got)
 	}
-	if got := c.run(t, "acl", "list"); got != acls {
-		t.Errorf("the ACLs changed from:\n%s", acls)
+	if got := c.mustOps(t, 0, "acl", "list").all(); got != acls {
+		t.Errorf("got the ACLs\n%s\nwant\n%s", got, acls)
 	}
-	wantAll(t, c.run(t, "topic", "describe", "orders"), "987654321")
+	wantAll(t, c.mustOps(t, 0, "topic", "describe", "orders").all(), "987654321")
 	if _, err := kafkatest.Connect(t, &net.Dialer{}, login, c.address(2, 9096)); err != nil {
 		t.Errorf("SCRAM authentication: %v", err)
 	}
-	c.run(t, "topic", "delete", "unreplicated", "--yes")
+	c.mustOps(t, 0, "topic", "delete", "unreplicated", "--yes")
 	c.wantSettled(t)
 }
 
@@ -92,7 +92,7 @@ func (c procedureCluster) killRecovery(t *testing.T, text string, lost ...int) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), opsTimeout)
 	defer cancel()
-	cmd := c.command(ctx, append(c.recoverArgs(lost...), "--stack", procedureStack)...)
+	cmd := c.command(ctx, c.recoverArgs(lost...)...)
 	out, err := cmd.StdoutPipe()
 	cmd.Stderr = cmd.Stdout
 	if err != nil || cmd.Start() != nil {
@@ -106,6 +106,6 @@ func (c procedureCluster) killRecovery(t *testing.T, text string, lost ...int) {
 	_ = cmd.Process.Kill() // it may have exited
 	_ = cmd.Wait()         // reports the kill
 	if !found {
-		t.Fatalf("the recovery ended before it printed %q", text)
+		t.Fatalf("got the end of the recovery's output, want %q before it", text)
 	}
 }

@@ -60,15 +60,15 @@ func TestRollingRestart_StopsWhenCanaryRecordsAreLost_Soak(t *testing.T) {
 	<-deleted
 	lost := regexp.MustCompile(`\b3 of \d+ acknowledged canary records are missing from partition ` + kafkacluster.ReceiptPrefix + `\S*-0 \(offsets 0 to 2\); `)
 	if !lost.MatchString(r.all()) {
-		t.Errorf("want output that matches %s, got:\n%s", lost, r.all())
+		t.Errorf("got this output, want it to match %s:\n%s", lost, r.all())
 	}
 	wantAll(t, r.all(), "stopped with changes still pending on ")
 	stopped := pids(t, "weir-kafka.service")
 	if forMachine(stopped, order[1]) != forMachine(began, order[1]) || forMachine(stopped, order[2]) != forMachine(began, order[2]) {
-		t.Errorf("processes %v, were %v: want only %s restarted", stopped, began, order[0])
+		t.Errorf("got PIDs %v after %v, want a restart only on %s", stopped, began, order[0])
 	}
 	wantAll(t, p.mustOps(t, 0, "roll", "--stack", stackName, "--yes").stdout, "2 servers restarted in", "receipt: ")
-	p.wantReceipt(t, stackName)
+	p.wantReceipt(t)
 	admin, err := sarama.NewClusterAdmin(brokers, loadConfig())
 	if err != nil {
 		t.Fatal(err)
@@ -77,7 +77,7 @@ func TestRollingRestart_StopsWhenCanaryRecordsAreLost_Soak(t *testing.T) {
 	topics, err := admin.ListTopics()
 	for name := range topics {
 		if strings.HasPrefix(name, kafkacluster.ReceiptPrefix) {
-			t.Errorf("topic %s is still there", name)
+			t.Errorf("got topic %s, want it deleted", name)
 		}
 	}
 	if err != nil {

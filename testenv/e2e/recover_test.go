@@ -1,8 +1,6 @@
 package e2e
 
 import (
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -28,7 +26,7 @@ func testRecover_RebuildsStackFileWithoutRestart(t *testing.T) {
 	}
 	before := running()
 
-	p := newTestProject(t)
+	p := newProject(t, "anew")
 	var all []testenv.Machine
 	for _, name := range machines {
 		all = append(all, machine(name))
@@ -36,31 +34,27 @@ func testRecover_RebuildsStackFileWithoutRestart(t *testing.T) {
 	flags := authorizeNewKey(t, all)
 	r := p.mustOps(t, 0, slices.Concat([]string{"stack", "recover", "anew"}, flags)...)
 	wantCleanOutput(t, r, nil)
-	text, err := os.ReadFile(filepath.Join(p.dir, "Pulumi.anew.yaml"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Logf("ops stack recover said:\n%s\nand wrote\n%s", r.stdout, text)
-	wantAll(t, string(text), "name: "+stackName+"\n", "zookeeper:\n      heap: 256m\n      jvmOptions: -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:SharedArchiveFile=/var/cache/weir/kafka-3.9.2.jsa\n    kafka:\n      heap: 512m\n",
+	text := p.file(t)
+	wantAll(t, text, "name: "+stackName+"\n", "zookeeper:\n      heap: 256m\n      jvmOptions: -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:SharedArchiveFile=/var/cache/weir/kafka-3.9.2.jsa\n    kafka:\n      heap: 512m\n",
 		"- {name: user-behavior-topic, partitions: 3}\n", "- {name: producer, kind: producer, machine: weir-1, topic: user-behavior-topic}\n",
 		"- {name: popularity, kind: popularity, machine: weir-2, topic: user-behavior-topic, http: {access: public}}\n")
-	wantNone(t, string(text), "members", "brokers", "__consumer_offsets", "weir-verify", ".popularity", "os:")
-	if first, last := strings.Index(string(text), "name: weir-1,"), strings.Index(string(text), "name: weir-3,"); first < 0 || first > last {
-		t.Errorf("the machines are not in their order:\n%s", text)
+	wantNone(t, text, "members", "brokers", "__consumer_offsets", "weir-verify", ".popularity", "os:")
+	if first, last := strings.Index(text, "name: weir-1,"), strings.Index(text, "name: weir-3,"); first < 0 || first > last {
+		t.Errorf("got this stack file, want weir-1 before weir-3:\n%s", text)
 	}
 	refused := p.mustOps(t, 2, slices.Concat([]string{"stack", "recover", "anew"}, flags)...)
 	wantAll(t, refused.stderr, "will not be overwritten")
 
-	r = p.mustOps(t, 0, "preview", "--stack", "anew")
+	r = p.mustOps(t, 0, "preview")
 	if step := regexp.MustCompile(`(?m)^ +(create|change|remove|start|stop|restart|enable) .*`).FindString(r.stdout); step != "" {
-		t.Errorf("the preview has the step %q:\n%s", step, r.stdout)
+		t.Errorf("got the step %q, want an empty preview:\n%s", step, r.stdout)
 	}
 	const copies = "keep Pulumi.anew.yaml under version control and store a backup of .weir/passphrase"
-	wantAll(t, p.mustOps(t, 0, "up", "--stack", "anew", "--yes").all(), copies)
-	r = p.mustOps(t, 0, "up", "--stack", "anew", "--no-verify")
+	wantAll(t, p.mustOps(t, 0, "up", "--yes").all(), copies)
+	r = p.mustOps(t, 0, "up", "--no-verify")
 	wantAll(t, r.stdout, ": no changes")
 	wantNone(t, r.all(), copies)
 	if after := running(); after != before {
-		t.Errorf("services were restarted:\n%s", difference(before, after))
+		t.Errorf("got restarted services, want none:\n%s", difference(before, after))
 	}
 }

@@ -134,7 +134,7 @@ func TestAlerts_SurviveLossOfFirstMachine_Soak(t *testing.T) {
 		declare(t)
 		a.ops(t, 0, "up", "--yes", "--no-verify")
 		receiver.await(t, "", "Watchdog")
-		a.alerts(t, outageStack, notificationTimeout)
+		a.forStack(outageStack).alerts(t, notificationTimeout)
 		wantNone(t, a.ops(t, 0, "status")+a.ops(t, 0, "verify", "--only", "machines"), "Watchdog", "unreachable")
 	})
 
@@ -148,10 +148,10 @@ func TestAlerts_SurviveLossOfFirstMachine_Soak(t *testing.T) {
 		receiver.await(t, third, "BrokerDown")
 		receiver.await(t, "", "PartitionsOffline", "Watchdog")
 		if status := a.ops(t, 10, "status"); strings.Count(status, "\nPartitionsOffline ") != 1 {
-			t.Errorf("want PartitionsOffline once, got\n%s", status)
+			t.Errorf("got this status, want PartitionsOffline once:\n%s", status)
 		}
 		on(t, a.machines[2], "systemctl start weir-kafka.service")
-		a.alerts(t, outageStack, notificationTimeout)
+		a.forStack(outageStack).alerts(t, notificationTimeout)
 		a.ops(t, 0, "topic", "delete", "single", "--yes")
 	})
 
@@ -185,7 +185,7 @@ func TestAlerts_SurviveLossOfFirstMachine_Soak(t *testing.T) {
 		a.written = rewritten(t, a.written, "machines: ["+first+",", "machines: [heir,")
 		declare(t)
 		a.ops(t, 0, "up", "--yes", "--no-verify")
-		a.alerts(t, outageStack, notificationTimeout)
+		a.forStack(outageStack).alerts(t, notificationTimeout)
 		wantAll(t, a.ops(t, 0, "status"), "0 firing: http://"+receiver.Address+":9090/")
 	})
 
@@ -197,7 +197,7 @@ func TestAlerts_SurviveLossOfFirstMachine_Soak(t *testing.T) {
 			t.Fatal(err)
 		}
 		if pair := regexp.MustCompile(`monitoring:\s+machines:\W+heir\W+` + outageStack + `-2\b`); !pair.Match(text) {
-			t.Errorf("want both monitoring machines in order, got\n%s", text)
+			t.Errorf("got this stack file, want both monitoring machines in order:\n%s", text)
 		}
 		wantAll(t, string(text), "watchdog: true", receiver.address())
 		wantNone(t, string(text), "exporter")

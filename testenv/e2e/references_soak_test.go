@@ -92,7 +92,7 @@ func TestSecretReferencesAndJournal_Soak(t *testing.T) {
 		line := regexp.MustCompile(`(?m)^user=` + regexp.QuoteMeta(me.Username+" host="+host) + ` commit=` + commit + `(-dirty)? stack=secrefs run=\d\S+ action="` + regexp.QuoteMeta(action) + `.*`)
 		all := lines(t)
 		if !line.MatchString(all) {
-			t.Errorf("no journal line matches %s:\n%s", line, all)
+			t.Errorf("got this journal, want a line that matches %s:\n%s", line, all)
 		}
 		t.Log(line.FindString(all))
 	}
@@ -101,7 +101,7 @@ func TestSecretReferencesAndJournal_Soak(t *testing.T) {
 	step(t, "up resolves each reference once", func(t *testing.T) {
 		wantNone(t, ops(t, 0, "up --yes --no-verify"), "journal")
 		if runs := sh(t, "cat resolved"); runs != "run" {
-			t.Errorf("the command ran %d times, want once", strings.Count(runs, "run"))
+			t.Errorf("got %d runs of the command, want 1", strings.Count(runs, "run"))
 		}
 		for _, action := range []string{"start service weir-kafka.service", "create topic orders", "create password shop"} {
 			wantLine(t, commit, action)
@@ -118,12 +118,12 @@ func TestSecretReferencesAndJournal_Soak(t *testing.T) {
 		wantAll(t, ops(t, 0, "topic describe orders"), "86400000")
 		sh(t, "mv away.key age.key")
 		if after := lines(t); after != before {
-			t.Errorf("the journal has new lines:\n%s", difference(before, after))
+			t.Errorf("got new journal lines, want none:\n%s", difference(before, after))
 		}
 	})
 	step(t, "pulumi up", func(t *testing.T) {
 		commit = sh(t, commitAll)
-		output.WriteString(newShell(t, p, referencesStack).must(t, 0, "pulumi up --yes --skip-preview --diff").all())
+		output.WriteString(p.forStack(referencesStack).shell(t, 0, "pulumi up --yes --skip-preview --diff").all())
 		wantLine(t, commit, "change topic orders")
 	})
 	step(t, "commands use a rotated password", func(t *testing.T) {

@@ -13,7 +13,7 @@ func TestRelease_InstalledFromFileThenReplaced_Soak(t *testing.T) {
 	local := newFile(t, "kafka.tgz", string(archive(t, "from a file", nil)))
 	sum := web.add("good", archive(t, "from the web", nil))
 	t.Setenv("WEIR_CACHE", t.TempDir())
-	p := newTestProject(t)
+	p := newProject(t, "sources")
 	p.wantReleaseInstalled(t, m, fmt.Sprintf("release: {archive: %s, sha256: %s}", local, fileSum(t, local)), "from a file")
 	p.wantReleaseInstalled(t, m, web.named("good", sum), "from the web")
 }

@@ -35,9 +35,7 @@ const releaseConfig = `config:
 func (p project) writeRelease(t *testing.T, m testenv.Machine, release string) {
 	t.Helper()
 	config := strings.NewReplacer("MACHINE", m.Name, "ADDRESS", m.Address, "HOSTKEY", m.HostKey, "KEY", m.PrivateKeyFile, "RELEASE", release).Replace(releaseConfig)
-	if err := p.write("sources", config); err != nil {
-		t.Fatal(err)
-	}
+	p.setFile(t, config)
 }
 
 // The test builds an archive with Apache's layout from the cached jars, because the real one is a 120 MB
@@ -47,7 +45,7 @@ func testRelease_InstalledFromAnArchiveOnlyIfValid(t *testing.T) {
 	web := newArchiveServer(t)
 	local := newFile(t, "kafka.tgz", string(archive(t, "from a file", nil)))
 	t.Setenv("WEIR_CACHE", t.TempDir())
-	p := newTestProject(t)
+	p := newProject(t, "sources")
 	sum := web.add("good", archive(t, "from the web", nil))
 	escaping := web.add("escaping", archive(t, "", map[string]string{archiveRoot + "../../../../etc/cron.d/pwned": "* * * * * root id\n"}))
 	cut := web.add("cut", archive(t, "", nil))
@@ -66,7 +64,7 @@ func testRelease_InstalledFromAnArchiveOnlyIfValid(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			p.writeRelease(t, m, c.release)
-			r := p.mustOps(t, 1, "up", "--stack", "sources")
+			r := p.mustOps(t, 1, "up")
 			wantAll(t, r.stderr, c.want...)
 			wantCleanOutput(t, r, nil)
 		})
@@ -80,7 +78,7 @@ func testRelease_InstalledFromAnArchiveOnlyIfValid(t *testing.T) {
 func (p project) wantReleaseInstalled(t *testing.T, m testenv.Machine, release, notice string) {
 	t.Helper()
 	p.writeRelease(t, m, release)
-	p.mustOps(t, 0, "up", "--stack", "sources", "--no-verify") // the gates still check the broker
+	p.mustOps(t, 0, "up", "--no-verify") // the gates still check the broker
 	const current = "/opt/weir/kafka/current/"
 	wantAll(t, on(t, m, "systemctl is-active weir-kafka; cat "+current+"NOTICE; "+current+"bin/kafka-topics.sh --version"), "active\n", notice, "3.9.2")
 }

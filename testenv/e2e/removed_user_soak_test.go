@@ -56,10 +56,10 @@ func TestSecurity_RemovedUsersRegainNothing_Soak(t *testing.T) {
 	acls := ops(0, "acl", "list")
 	wantAll(t, acls, "Read on topic prices")
 	wantNone(t, acls, "former", "job-connect", "Write")
-	if err := fetchMetadata("172.30.11.11:9094", userTLSConfig(t, p.ca(t, stack), "former", time.Now())); !errors.Is(err, errNotAllowed) {
+	if err := fetchMetadata("172.30.11.11:9094", userTLSConfig(t, p.forStack(stack).ca(t), "former", time.Now())); !errors.Is(err, errNotAllowed) {
 		t.Errorf("the removed user's certificate: got %v, want %v", err, errNotAllowed)
 	}
-	current, brokers := p.login(t, stack, "shop"), []string{"172.30.11.11:9096"}
+	current, brokers := p.forStack(stack).login(t, "shop"), []string{"172.30.11.11:9096"}
 	earlier := adminapi.Login{User: "shop", Password: "earlier", Mechanism: sarama.SASLTypeSCRAMSHA256, Authority: current.Authority}
 	if err := authenticateAll(t.Context(), earlier, brokers); !errors.Is(err, adminapi.ErrWrongPassword) {
 		t.Errorf("the earlier password: got %v, want it to be rejected", err)

@@ -43,10 +43,10 @@ func (c procedureCluster) listedBrokers(t *testing.T, n int) int {
 // wantRollRefused runs a rolling restart that must stop no broker, and returns its output.
 func (c procedureCluster) wantRollRefused(t *testing.T, args ...string) string {
 	t.Helper()
-	before := c.nodes().processes(t)
+	before := c.nodes().mainPIDs(t, kafkaUnit)
 	out := c.expect(t, 1, append([]string{"roll", "--yes", "--no-resume", "--timeout", "20s"}, args...)...)
-	if after := c.nodes().processes(t); !slices.Equal(after, before) {
-		t.Errorf("the brokers' processes are %v, were %v; want the same", after, before)
+	if after := c.nodes().mainPIDs(t, kafkaUnit); !slices.Equal(after, before) {
+		t.Errorf("got PIDs %v, want %v", after, before)
 	}
 	return out
 }
@@ -61,7 +61,7 @@ func (c procedureCluster) replayCut(t *testing.T) {
 	}
 	eventually(t, "broker 3 is fenced", func() bool { return c.listedBrokers(t, 1) == 2 && c.listedBrokers(t, 2) == 2 })
 	if got := c.listedBrokers(t, 3); got != 3 {
-		t.Errorf("broker 3 lists %d brokers; in the model, it keeps its stale metadata with 3", got)
+		t.Errorf("got %d brokers in the stale metadata of broker 3, want 3, as in the model", got)
 	}
 	wantAll(t, c.wantRollRefused(t), "node-3 cannot reach broker 1 on node-1", "broker 2 on node-2", "check the firewalls")
 }
@@ -79,14 +79,14 @@ func (c procedureCluster) replayCutLink(t *testing.T) {
 
 // plain freeze:m3 wait roll, for only that broker
 func (c procedureCluster) replayFreeze(t *testing.T) {
-	before := c.nodes().processes(t)
+	before := c.nodes().mainPIDs(t, kafkaUnit)
 	on(t, c.machine(3), "systemctl kill --kill-who=main --signal=STOP "+kafka.Unit)
 	eventually(t, "broker 3 is fenced", func() bool { return c.listedBrokers(t, 1) == 2 && c.listedBrokers(t, 2) == 2 })
 	wantNone(t, c.run(t, "roll", "--yes", "--no-resume", "--only", "node-3"), "cannot reach")
-	if after := c.nodes().processes(t); after[2] == before[2] || !slices.Equal(after[:2], before[:2]) {
-		t.Errorf("the brokers' processes are %v, were %v; want only the last to be new", after, before)
+	if after := c.nodes().mainPIDs(t, kafkaUnit); after[2] == before[2] || !slices.Equal(after[:2], before[:2]) {
+		t.Errorf("got PIDs %v after %v, want a restart only of the last broker", after, before)
 	}
 	if log := on(t, c.machine(3), "journalctl -u "+kafka.Unit+" -o cat"); strings.Contains(log, "timed out. Killing") {
-		t.Error("systemd killed the broker; in the model, SIGCONT lets it shut down")
+		t.Error("got a kill by systemd, want a clean shutdown after SIGCONT, as in the model")
 	}
 }

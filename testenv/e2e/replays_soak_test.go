@@ -132,7 +132,7 @@ func TestReplay_RebuiltMigrationControllerBecomesVoter_Soak(t *testing.T) {
 	if !slices.ContainsFunc(q.Voters, func(v adminapi.QuorumReplica) bool {
 		return strings.Contains(meta, "directory.id="+v.Directory.String())
 	}) {
-		t.Errorf("the voters are %v (%v), want one with the directory ID in:\n%s", q.Voters, err, meta)
+		t.Errorf("got the voters %v and error %v, want one with the directory ID in:\n%s", q.Voters, err, meta)
 	}
 	c.run(t, "roll", "--yes")
 }
@@ -142,7 +142,7 @@ func TestReplay_RevertKeepsPortsClosed_Soak(t *testing.T) {
 	c := newProcedureCluster(t)
 	c.declare(t, 3, securedRoles)
 	c.run(t, "up", "--yes", "--no-verify")
-	before := c.nodes().processes(t)
+	before := c.nodes().mainPIDs(t, kafkaUnit)
 	c.declare(t, 3, tlsLayout.keys)
 	c.killWhen(t, func(ctx context.Context) bool { // the state lists the update as pending
 		return exec.CommandContext(ctx, "grep", "-rqs", `"updating"`, filepath.Join(c.dir, ".weir")).Run() == nil
@@ -152,8 +152,8 @@ func TestReplay_RevertKeepsPortsClosed_Soak(t *testing.T) {
 	out := c.run(t, "up", "--yes")
 	wantAll(t, out, "is healthy")
 	wantNone(t, out, "unauthenticated clients")
-	if after := c.nodes().processes(t); !slices.Equal(after, before) {
-		t.Errorf("the brokers' processes are %v, were %v; want the same", after, before)
+	if after := c.nodes().mainPIDs(t, kafkaUnit); !slices.Equal(after, before) {
+		t.Errorf("got PIDs %v, want %v", after, before)
 	}
 }
 
@@ -173,7 +173,7 @@ func TestReplay_OldSnapshotDoesNotLead_Soak(t *testing.T) {
 	wantAll(t, out, "broker 1 would start on node-1 with stale data")
 	advice := uncleanAdvice.FindStringSubmatch(out)
 	if advice == nil {
-		t.Fatal("the error suggests no election")
+		t.Fatal("got an error without an election command, want one")
 	}
 	c.mustOps(t, 0, append(strings.Fields(advice[1]), "--yes")...)
 	c.wantRepaired(t)
@@ -203,10 +203,10 @@ func TestReplay_KilledChangeOfReplicationFactorResumes_Soak(t *testing.T) {
 	c.killWhen(t, func(context.Context) bool { return copying() }, "up", "--yes", "--no-verify")
 	c.run(t, "up", "--yes", "--no-verify")
 	if copying() {
-		t.Error("ops up has exited with 0 during the copy")
+		t.Error("got exit code 0 during the reassignment, want ops up to wait for it")
 	}
 	if got := replicasOfTopic(t, admin, "grown"); len(got[0]) != 3 {
-		t.Errorf("the replicas are %v, want three", got)
+		t.Errorf("got the replicas %v, want three", got)
 	}
 	c.run(t, "verify", "--only", "topics,partitions") // reports leftover throttles
 	c.run(t, "roll", "--yes")

@@ -36,13 +36,9 @@ func testDataDir_RejectsChangeThatLosesOnlyReplica(t *testing.T) {
 	p := cluster(t)
 	seedTopicOn(t, "kept-once", 0)
 	config := strings.Replace(stackConfig, "kafka: {", "kafka: {dataDir: /srv/kafka, ", 1)
-	if err := p.write(stackName, config); err != nil {
-		t.Fatal(err)
-	}
-	r := p.mustOps(t, 1, "preview", "--stack", stackName)
-	if err := p.write(stackName, stackConfig); err != nil {
-		t.Fatal(err)
-	}
+	p.setFile(t, config)
+	r := p.mustOps(t, 1, "preview")
+	p.setFile(t, stackConfig)
 	wantAll(t, r.all(), "broker 0 would start on weir-1 without its data", "kept-once-0", "cp -a /var/lib/weir/kafka/. /srv/kafka/",
 		"bin/ops topic reassign kept-once --replication-factor 2 --stack "+stackName)
 }

@@ -91,7 +91,7 @@ func TestRoles_GrowSwitchAndShrink_Soak(t *testing.T) {
 		wantAll(t, c.run(t, "up", "--yes"), "is healthy")
 		c.wantControllers(t, access, 0, 1, 2, 3, 4)
 		if after := c.onFirst(t, 3, mainPID); !slices.Equal(after, before) {
-			t.Errorf("the brokers' processes are %v, were %v; want the same", after, before)
+			t.Errorf("got PIDs %v, want %v", after, before)
 		}
 		wantAll(t, c.run(t, "roll", "--only", "node-6", "--yes"), "1 server restarted")
 		l.logPause(t)
@@ -115,7 +115,7 @@ func TestRoles_GrowSwitchAndShrink_Soak(t *testing.T) {
 		c.wantControllers(t, access, 0, 1, 2, 3, 4)
 		c.run(t, "drift")
 		if after := c.onFirst(t, 6, storage); !slices.Equal(after, data) {
-			t.Errorf("the brokers' directories are %q, were %q; want the same", after, data)
+			t.Errorf("got the directories %q, want %q", after, data)
 		}
 		l.logPause(t)
 	})
@@ -185,10 +185,10 @@ func TestMigration_SixBrokers_Soak(t *testing.T) {
 	wantAll(t, c.run(t, "up", "--yes"), "is healthy")
 	c.declare(t, 6, jvm+", mode: kraft")
 	wantAll(t, c.run(t, "up", "--yes", "--yes-finalize"), "configure the remaining brokers", "is healthy")
-	c.wantReceipt(t, procedureStack)
+	c.wantReceipt(t)
 	access := adminapi.Access{Client: "test", Version: sarama.V3_9_2_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}
 	if got, err := voters(t.Context(), access, c.address(6, 9092)); err != nil || !slices.Equal(got, []int32{0, 1, 2, 3, 4}) {
-		t.Errorf("the voters are %v (%v), want the first five brokers", got, err)
+		t.Errorf("got the voters %v and error %v, want the first five brokers", got, err)
 	}
 	c.run(t, "drift")
 	l.logPause(t)
@@ -239,7 +239,7 @@ func TestRoles_QuorumLostHalfway_Soak(t *testing.T) {
 
 	c.run(t, "up", "--yes", "--no-verify")
 	if got := currentVoters(t.Context()); !slices.Equal(got, []int32{3001, 3002, 3003}) {
-		t.Errorf("the voters are %v, want the dedicated controllers", got)
+		t.Errorf("got the voters %v, want the dedicated controllers", got)
 	}
 	records.wantMessages(t, "kept", keptMessages)
 }

@@ -21,20 +21,20 @@ func testRoles_MoveToDedicatedControllersResumesAfterKill(t *testing.T) {
 	c := sharedProcedureCluster(t, securedLayout)
 	l, access := c.startLoad(t, 3)
 	c.declareLayout(t, securedLayout.with(dedicatedControllers))
-	wantAll(t, c.run(t, "preview"), "replace the old controller with the new one")
+	wantAll(t, c.mustOps(t, 0, "preview").all(), "replace the old controller with the new one")
 	c.killDuringSwap(t, access, 0, 1, 2)
-	c.run(t, "up", "--yes", "--no-verify")
+	c.mustOps(t, 0, "up", "--yes", "--no-verify")
 	c.wantControllers(t, access, 3001, 3002, 3003)
 	l.logPause(t)
 	l.finish(t)
-	c.run(t, "drift")
+	c.mustOps(t, 0, "drift")
 	c.wantSettled(t)
 }
 
 // startLoad starts producing to the first brokers of the secured cluster. It also returns a super user's access to them.
 func (c procedureCluster) startLoad(t *testing.T, brokers int) (*load, adminapi.Access) {
 	t.Helper()
-	ca := c.ca(t, procedureStack)
+	ca := c.ca(t)
 	operator, err := ca.Issue(procedureSubnet+"1", time.Now())
 	if err != nil {
 		t.Fatal(err)
@@ -54,7 +54,7 @@ func (c procedureCluster) killDuringSwap(t *testing.T, access adminapi.Access, f
 		return err == nil && slices.ContainsFunc(former, func(id int32) bool { return !slices.Contains(ids, id) })
 	}
 	c.killWhen(t, swapping, "up", "--yes")
-	c.run(t, "runs", "show", "last")
+	c.mustOps(t, 0, "runs", "show", "last")
 }
 
 // voters returns the IDs of the voters that the broker at address reports.
@@ -70,7 +70,7 @@ func voters(ctx context.Context, access adminapi.Access, address string) (ids []
 func (c procedureCluster) wantControllers(t *testing.T, access adminapi.Access, want ...int32) {
 	t.Helper()
 	if got, err := voters(t.Context(), access, c.address(1, kafka.DefaultBrokersPort)); err != nil || !slices.Equal(got, want) {
-		t.Fatalf("the voters are %v (%v), want %v", got, err, want)
+		t.Fatalf("got the voters %v and error %v, want %v", got, err, want)
 	}
 	eventually(t, fmt.Sprint("exactly these controllers are registered: ", want), func() bool {
 		registered := map[int32]bool{}

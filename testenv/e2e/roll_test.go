@@ -31,9 +31,9 @@ func testConfigChange_RollingRestartWithoutMessageLoss(t *testing.T) {
 		if !t.Failed() {
 			return // a passing test has already restored the config
 		}
-		err := p.write(stackName, stackConfig)
+		err := p.writeFile(stackConfig)
 		if err == nil {
-			_, err = p.ops(context.WithoutCancel(t.Context()), "up", "--stack", stackName, "--no-verify")
+			_, err = p.ops(context.WithoutCancel(t.Context()), "up", "--no-verify")
 		}
 		if err != nil {
 			t.Error(err)
@@ -43,41 +43,35 @@ func testConfigChange_RollingRestartWithoutMessageLoss(t *testing.T) {
 	l := startLoad(t, "rolled", brokers)
 
 	before := pids(t, "weir-kafka.service")
-	if err := p.write(stackName, withKafka("num.io.threads: 12")); err != nil {
-		t.Fatal(err)
-	}
-	r := p.mustOps(t, 0, "up", "--stack", stackName, "--no-verify")
+	p.setFile(t, withKafka("num.io.threads: 12"))
+	r := p.mustOps(t, 0, "up", "--no-verify")
 	if after := pids(t, "weir-kafka.service"); after != before {
-		t.Errorf("a setting that brokers take while they run restarted them: processes %v, were %v\n%s", after, before, r.all())
+		t.Errorf("after changing a dynamic setting: got PIDs %v, want %v\n%s", after, before, r.all())
 	}
 	wantEffectiveConfig(t, "num.io.threads", "12")
 
 	controller := controllerMachine(t)
-	if err := p.write(stackName, withKafka("num.io.threads: 12, queued.max.requests: 400")); err != nil {
-		t.Fatal(err)
-	}
-	r = p.mustOps(t, 0, "up", "--stack", stackName, "--no-verify")
+	p.setFile(t, withKafka("num.io.threads: 12, queued.max.requests: 400"))
+	r = p.mustOps(t, 0, "up", "--no-verify")
 	after := pids(t, "weir-kafka.service")
 	for i := range after {
 		if after[i] == before[i] {
-			t.Errorf("the broker on weir-%d was not restarted: process %s\n%s", i+1, after[i], r.all())
+			t.Errorf("broker on weir-%d: got the same PID %s, want a restart\n%s", i+1, after[i], r.all())
 		}
 	}
 	if last := lastStarted(t); last != controller {
-		t.Errorf("%s was restarted last, want the controller's machine, %s\n%s", last, controller, r.all())
+		t.Errorf("last restart: got %s, want the controller on %s\n%s", last, controller, r.all())
 	}
 	l.finish(t)
 	if moved := unpreferred(t, brokers); len(moved) > 0 {
-		t.Errorf("not led by their preferred leaders: %v", moved)
+		t.Errorf("got other leaders for %v, want the preferred leaders", moved)
 	}
 	// Dynamic broker configs survive a restart, so up has to delete them explicitly.
-	if err := p.write(stackName, stackConfig); err != nil {
-		t.Fatal(err)
-	}
-	p.mustOps(t, 0, "up", "--stack", stackName, "--no-verify")
+	p.setFile(t, stackConfig)
+	p.mustOps(t, 0, "up", "--no-verify")
 	wantEffectiveConfig(t, "num.io.threads", "8")
 	if now := pids(t, "weir-zookeeper.service"); now != zkPIDs {
-		t.Errorf("ZooKeeper was restarted: processes %v, were %v", now, zkPIDs)
+		t.Errorf("got ZooKeeper PIDs %v, want %v", now, zkPIDs)
 	}
 }
 
@@ -95,11 +89,11 @@ func wantEffectiveConfig(t *testing.T, key, value string) {
 	}
 	found, err := admin.DescribeConfigs(all, sarama.DescribeConfigsOptions{})
 	if err != nil || len(found) != len(brokers) {
-		t.Fatalf("got the settings of %d brokers, error %v", len(found), err)
+		t.Fatalf("got the settings of %d brokers and error %v, want those of all brokers", len(found), err)
 	}
 	for _, got := range found {
 		if len(got.Configs) != 1 || got.Configs[0].Value != value {
-			t.Errorf("broker %s works by %+v %s; want %s=%s", got.Name, got.Configs, got.ErrorMsg, key, value)
+			t.Errorf("broker %s: got %+v %s, want %s=%s", got.Name, got.Configs, got.ErrorMsg, key, value)
 		}
 	}
 }

@@ -22,16 +22,14 @@ func testSecrets_NotLeakedToOutputOrFiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := newTestProject(t)
-	if err := p.write("secretive", fill(t, hostOnly, map[string]any{"machine": m, "user": "anna"})); err != nil {
-		t.Fatal(err)
-	}
-	p.pulumi(t, "", "stack", "init", "--no-select", "secretive")
-	p.secrets(t, "secretive", map[string]string{"sshPrivateKey": string(key), "sudoPassword": usersPassword})
+	p := newProject(t, "secretive")
+	p.setFile(t, fill(t, hostOnly, map[string]any{"machine": m, "user": "anna"}))
+	p.initPulumiStack(t)
+	p.setPulumiSecrets(t, map[string]string{"sshPrivateKey": string(key), "sudoPassword": usersPassword})
 
 	var output strings.Builder
 	run := func(args ...string) result {
-		r := p.mustOps(t, 0, append(args, "--stack", "secretive")...)
+		r := p.mustOps(t, 0, args...)
 		output.WriteString(r.all())
 		return r
 	}
@@ -39,12 +37,12 @@ func testSecrets_NotLeakedToOutputOrFiles(t *testing.T) {
 	on(t, m, "chmod 0700 /etc/weir")
 	wantAll(t, run("preview").stdout, "/etc/weir", "0700")
 	for range 2 { // the drift must still be reported after a refresh
-		drifted := p.mustOps(t, 10, "drift", "--stack", "secretive")
+		drifted := p.mustOps(t, 10, "drift")
 		wantAll(t, drifted.stdout, "bare-3  directory /etc/weir: 0700 root:root; expected 0755 root:root", "1 difference;")
 		output.WriteString(drifted.all())
 		wantAll(t, run("refresh").stdout, "1 difference;")
 	}
-	state := p.pulumi(t, "", "stack", "export", "--stack", "secretive")
+	state := p.shell(t, 0, "pulumi stack export").all()
 	wantAll(t, state, "weir:index:Host", "bare-3")
 	output.WriteString(state)
 	secrets := append(bodyLines(string(key)), usersPassword)
@@ -56,26 +54,22 @@ func testSecrets_NotLeakedToOutputOrFiles(t *testing.T) {
 func testUp_RejectsMachineOfAnotherCluster(t *testing.T) {
 	machines := bareMachines(t, 1, 3)
 	free, taken := machines[0], machines[1]
-	p := newTestProject(t)
+	p := newProject(t, "first")
 	values := map[string]any{"free": free, "machine": taken, "user": "root"}
 	login := "    ssh: {privateKeyFile: {{.machine.PrivateKeyFile}}}\n"
-	if err := p.write("first", fill(t, hostOnly+login, values)); err != nil {
-		t.Fatal(err)
-	}
+	p.setFile(t, fill(t, hostOnly+login, values))
 	second := hostOnly + "      - {name: bare-1, address: {{.free.Address}}, hostKey: {{.free.HostKey}}}\n" + login + "    zookeeper: {}\n    kafka: {}\n"
-	if err := p.write("second", fill(t, second, values)); err != nil {
-		t.Fatal(err)
-	}
-	p.mustOps(t, 0, "up", "--stack", "first", "--no-verify")
+	p.forStack("second").setFile(t, fill(t, second, values))
+	p.mustOps(t, 0, "up", "--no-verify")
 	before := []string{fingerprint(t, free), fingerprint(t, taken)}
-	r := p.mustOps(t, 1, "up", "--stack", "second")
+	r := p.forStack("second").mustOps(t, 1, "up")
 	wantAll(t, r.stderr, "machine bare-3", `belongs to cluster "first"`, `expected an unused machine or a member of cluster "second"`, "/var/lib/weir/manifest/host.json", "remove the machine from that cluster first")
 	wantCleanOutput(t, r, nil)
 	wantUnchanged(t, free, before[0])
 	wantUnchanged(t, taken, before[1])
-	p.mustOps(t, 0, "down", "--stack", "first", "--yes")
+	p.mustOps(t, 0, "down", "--yes")
 	if left := on(t, taken, "find /etc/weir* /opt/weir /var/lib/weir /etc/sysctl.d/*weir* /etc/systemd/system/*weir* -not -type d 2>/dev/null || true"); left != "" {
-		t.Errorf("down left on the machine:\n%s", left)
+		t.Errorf("after ops down: got these files, want none:\n%s", left)
 	}
 }
 
@@ -97,7 +91,7 @@ func wantNoFileWith(t *testing.T, dir string, secrets []string) {
 		text, err := os.ReadFile(path)
 		for _, secret := range secrets {
 			if strings.Contains(string(text), secret) {
-				t.Errorf("%s holds the secret %.12s... in plain text", path, secret)
+				t.Errorf("%s: got the secret %.12s... in plain text, want it encrypted", path, secret)
 			}
 		}
 		return err
@@ -106,6 +100,6 @@ func wantNoFileWith(t *testing.T, dir string, secrets []string) {
 		t.Fatal(err)
 	}
 	if seen < 5 { // expect at least the config, passphrase, checkpoint, backups and history
-		t.Errorf("looked into %d files only: is the state kept elsewhere now?", seen)
+		t.Errorf("got %d files to search, want at least 5, including the state", seen)
 	}
 }

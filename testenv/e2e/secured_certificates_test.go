@@ -49,7 +49,7 @@ func exportedTLSConfig(t *testing.T, dir string) *tls.Config {
 // user's permissions and are listed.
 func (c securedCluster) testClientCertificates(t *testing.T) {
 	generated, requested := t.TempDir(), t.TempDir()
-	env := []string{"user", "credentials", "--stack", securedStack, "till", "--dir"}
+	env := []string{"user", "credentials", "till", "--dir"}
 	c.mustOps(t, 0, append(env, generated)...)
 	c.mustOps(t, 0, append(env, generated)...) // a renewal
 	wantAll(t, c.mustOps(t, 0, append(env, requested, "--csr", newRequest(t, requested), "--days", "30")...).stderr, "for CN=till,OU=users")
@@ -69,8 +69,8 @@ func (c securedCluster) testClientCertificates(t *testing.T) {
 		}
 		_ = producer.Close()
 	}
-	list := c.mustOps(t, 0, "user", "certificates", "--stack", securedStack).stdout
+	list := c.mustOps(t, 0, "user", "certificates").stdout
 	if strings.Count(list, "\ntill ") != 3 || strings.Count(list, "replaced") != 1 {
-		t.Errorf("want three certificates, one of them replaced:\n%s", list)
+		t.Errorf("got this list, want three certificates, one of them replaced:\n%s", list)
 	}
 }

@@ -153,11 +153,11 @@ func (x *externalAccess) createTopicWith(config *sarama.Config, topic string) er
 // testAdd adds an external listener and OAuth in one rolling restart, while the identity provider is down.
 func (x *externalAccess) testAdd(t *testing.T, seller adminapi.Login) {
 	o := x.idp.OAuth
-	x.edit(t, "security: {}, ", fmt.Sprintf(`security: {oauth: {issuer: %q, jwksUrl: %q, audience: %s, caCertificate: %q}}, externalListeners: [{name: EXTERNAL, port: %d, advertised: "%s:{%d+id}"}], `,
+	x.editFile(t, "security: {}, ", fmt.Sprintf(`security: {oauth: {issuer: %q, jwksUrl: %q, audience: %s, caCertificate: %q}}, externalListeners: [{name: EXTERNAL, port: %d, advertised: "%s:{%d+id}"}], `,
 		o.Issuer, o.JWKSURL, o.Audience, o.CACertificate, externalPort, securedGateway, x.firstPort))
-	x.edit(t, "    users:\n", "    users:\n      reports: {authentication: oauth, write: [orders], acls: [{allow: [Create], topics: [reports]}]}\n")
-	x.up(t, "--no-verify")
-	wantAll(t, x.mustOps(t, 10, "verify", "--stack", securedStack, "--only", "listeners").stdout, "has no signing keys")
+	x.editFile(t, "    users:\n", "    users:\n      reports: {authentication: oauth, write: [orders], acls: [{allow: [Create], topics: [reports]}]}\n")
+	x.mustOps(t, 0, "up", "--no-verify")
+	wantAll(t, x.mustOps(t, 10, "verify", "--only", "listeners").stdout, "has no signing keys")
 	user, err := kafkatest.Connect(t, &net.Dialer{}, seller, x.addresses()...)
 	if err == nil {
 		err = user.Write("orders")
@@ -178,14 +178,14 @@ func (x *externalAccess) testTokens(t *testing.T) {
 	for _, subject := range []string{"CN=broker", "CN=weir", "seller"} {
 		config := x.withToken(t, subject, nil)
 		if err := x.produceWith(config); !errors.Is(err, sarama.ErrTopicAuthorizationFailed) {
-			t.Errorf("a token for %s produces: got %v", subject, err)
+			t.Errorf("producing with a token for %s: got %v, want an authorization error", subject, err)
 		}
 		if err := x.createTopicWith(config, "reports"); !errors.Is(err, sarama.ErrTopicAuthorizationFailed) {
-			t.Errorf("a token for %s creates a topic: got %v", subject, err)
+			t.Errorf("creating a topic with a token for %s: got %v, want an authorization error", subject, err)
 		}
 	}
 	if connectAll(x.withToken(t, "reports", map[string]any{"aud": "mail"}), x.addresses()[:1]) == nil {
-		t.Error("a token for another audience is accepted")
+		t.Error("got a connection with a token for another audience, want an error")
 	}
 	x.idp.Rotate(t)
 	x.wantTokensAccepted(t)
@@ -194,7 +194,7 @@ func (x *externalAccess) testTokens(t *testing.T) {
 // testVerify checks the load balancer when it is correct, when its ports are mixed up, and when one is closed.
 func (x *externalAccess) testVerify(t *testing.T) {
 	verify := func(code int, checks string) string {
-		return x.mustOps(t, code, "verify", "--stack", securedStack, "--only", checks).all()
+		return x.mustOps(t, code, "verify", "--only", checks).all()
 	}
 	wantAll(t, verify(0, "listeners,access"), "3 external addresses verified")
 	x.shift.Store(1)

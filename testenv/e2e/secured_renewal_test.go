@@ -5,31 +5,21 @@ import (
 	"crypto/x509"
 	"net"
 	"slices"
-	"strings"
 	"testing"
 )
 
 // testRenewal renews the brokers' keys and certificates and checks that they take effect without a restart.
 func (c securedCluster) testRenewal(t *testing.T) {
-	before, ran := c.servedCerts(t), c.processes(t)
-	wantNone(t, c.mustOps(t, 0, "certificate", "--renew", "--yes", "--stack", securedStack, "--slow", busyHost).all(), "old certificate")
+	before, ran := c.servedCerts(t), c.mainPIDs(t, kafkaUnit)
+	wantNone(t, c.mustOps(t, 0, "certificate", "--renew", "--yes", "--slow", busyHost).all(), "old certificate")
 	for address, certificate := range c.servedCerts(t) {
 		if certificate == before[address] {
-			t.Errorf("%s shows the same certificate as before", address)
+			t.Errorf("%s: got the same certificate, want a new one", address)
 		}
 	}
-	if now := c.processes(t); !slices.Equal(now, ran) {
-		t.Errorf("brokers restarted for new certificates: they were %v, and are %v", ran, now)
+	if now := c.mainPIDs(t, kafkaUnit); !slices.Equal(now, ran) {
+		t.Errorf("after the renewal: got PIDs %v, want %v", now, ran)
 	}
-}
-
-// processes returns the brokers' PIDs.
-func (c securedCluster) processes(t *testing.T) (all []string) {
-	t.Helper()
-	for _, m := range c.machines {
-		all = append(all, strings.TrimSpace(on(t, m, "systemctl show --property=MainPID --value weir-kafka.service")))
-	}
-	return all
 }
 
 // servedCerts returns the certificate that each listener presents, keyed by address.

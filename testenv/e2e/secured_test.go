@@ -18,7 +18,6 @@ import (
 
 	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/security/certificate"
-	"weir/testenv"
 )
 
 // securedStack is the stack of a cluster that requires authentication.
@@ -40,43 +39,21 @@ const securedConfig = `config:
       - {name: popularity, kind: popularity, machine: closed-2, topic: user-behavior-topic}
 `
 
-// securedCluster is the project and machines of securedStack.
+// securedCluster is the project of securedStack, with the template of its stack file.
 type securedCluster struct {
 	project
-	config   string
-	machines []testenv.Machine
+	config string
 }
 
 // newSecuredCluster prepares the stack. Its machines are removed when the test ends.
 func newSecuredCluster(t *testing.T) securedCluster {
 	t.Helper()
-	c := securedCluster{project: newTestProject(t), config: securedConfig}
-	for i := range 3 {
-		c.machines = append(c.machines, testenv.Machine{Stack: securedStack, Name: fmt.Sprintf("closed-%d", i+1)})
-	}
-	if _, err := testenv.Sweep(t.Context(), securedStack); err != nil { // clean up after a killed run
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if _, err := testenv.Sweep(cleanupContext(t), securedStack); err != nil {
-			t.Error(err)
-		}
-	})
-	return c
+	return securedCluster{newProject(t, securedStack).withContainers(t, "closed-", 3), securedConfig}
 }
 
-// declare writes the stack file, with kafka.security if secure is true.
-func (c securedCluster) declare(t *testing.T, secure bool) {
-	t.Helper()
-	security := map[bool]string{true: "security: {}, "}[secure]
-	if err := c.write(securedStack, strings.Replace(c.config, "SECURITY", security, 1)); err != nil {
-		t.Fatal(err)
-	}
-}
-
-func (c securedCluster) up(t *testing.T, args ...string) string {
-	t.Helper()
-	return c.mustOps(t, 0, append([]string{"up", "--stack", securedStack}, args...)...).all()
+// stackFile returns the stack file, with kafka.security if secure is true.
+func (c securedCluster) stackFile(secure bool) string {
+	return strings.Replace(c.config, "SECURITY", map[bool]string{true: "security: {}, "}[secure], 1)
 }
 
 // at returns the brokers' addresses with the given port.
@@ -87,15 +64,10 @@ func (c securedCluster) at(port int) (all []string) {
 	return all
 }
 
-func (c securedCluster) ca(t *testing.T) certificate.Pair {
-	t.Helper()
-	return c.project.ca(t, securedStack)
-}
-
 // ca returns the CA that signs the certificates of a stack's cluster.
-func (p project) ca(t *testing.T, stack string) certificate.Pair {
+func (p project) ca(t *testing.T) certificate.Pair {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(p.dir, ".weir", stack, "authority.pem"))
+	text, err := os.ReadFile(filepath.Join(p.dir, ".weir", p.stack, "authority.pem"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,7 +90,7 @@ func clientTLSConfig(t *testing.T, ca, own certificate.Pair) *tls.Config {
 	t.Helper()
 	config := &tls.Config{RootCAs: x509.NewCertPool()}
 	if !config.RootCAs.AppendCertsFromPEM([]byte(ca.Certificate)) {
-		t.Fatal("no authority")
+		t.Fatalf("got %q, want a CA certificate in PEM format", ca.Certificate)
 	}
 	if own.Key != "" {
 		pair, err := tls.X509KeyPair([]byte(own.Certificate), []byte(own.Key))
@@ -230,8 +202,8 @@ func serverOnlyCert(t *testing.T, ca certificate.Pair) certificate.Pair {
 func testSecuredCluster_EnforcesAccessControl(t *testing.T) {
 	c := newSecuredCluster(t)
 	step(t, "install", func(t *testing.T) {
-		c.declare(t, true)
-		c.up(t, "--no-verify")
+		c.setFile(t, c.stackFile(true))
+		c.mustOps(t, 0, "up", "--no-verify")
 		c.wantAccessControl(t, "a new cluster")
 	})
 	step(t, "commands", c.testCommands)
@@ -252,7 +224,7 @@ func testSecuredCluster_EnforcesAccessControl(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		c.up(t, "--no-verify")
+		c.mustOps(t, 0, "up", "--no-verify")
 		c.wantAccessControl(t, "after a reboot and an up")
 		external.wantSavedKeysUsed(t)
 	})

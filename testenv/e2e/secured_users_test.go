@@ -36,16 +36,11 @@ const (
 	leavingUser = "      leaving: {write: [orders]}\n"
 )
 
-func (c securedCluster) login(t *testing.T, user string) adminapi.Login {
-	t.Helper()
-	return c.project.login(t, securedStack, user)
-}
-
 // login returns the client credentials that ops user credentials writes for a user.
-func (p project) login(t *testing.T, stack, user string) adminapi.Login {
+func (p project) login(t *testing.T, user string) adminapi.Login {
 	t.Helper()
 	dir := t.TempDir()
-	p.mustOps(t, 0, "user", "credentials", user, "--dir", dir, "--stack", stack)
+	p.mustOps(t, 0, "user", "credentials", user, "--dir", dir)
 	l := adminapi.Login{User: user}
 	for name, into := range map[string]*string{"sasl.password": &l.Password, "sasl.mechanisms": &l.Mechanism} {
 		text, err := os.ReadFile(filepath.Join(dir, "librdkafka.conf"))
@@ -91,16 +86,9 @@ func authenticateAll(ctx context.Context, l adminapi.Login, brokers []string) er
 // up. It returns one user's credentials.
 func (c securedCluster) testUsers(t *testing.T) adminapi.Login {
 	t.Helper()
-	file := filepath.Join(c.dir, "Pulumi."+securedStack+".yaml")
-	text, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	staying := strings.Replace(string(text), "    topics:\n", securedTopics, 1) + securedUsers
-	if err := c.write(securedStack, staying+leavingUser+tillWithPassword); err != nil {
-		t.Fatal(err)
-	}
-	c.up(t, "--no-verify")
+	staying := strings.Replace(c.file(t), "    topics:\n", securedTopics, 1) + securedUsers
+	c.setFile(t, staying+leavingUser+tillWithPassword)
+	c.mustOps(t, 0, "up", "--no-verify")
 	seller, leaving := c.login(t, "seller"), c.connect(t, c.login(t, "leaving"))
 	till := c.login(t, "till")
 	c.connect(t, seller).AssertShopPermissions(t)
@@ -109,36 +97,34 @@ func (c securedCluster) testUsers(t *testing.T) adminapi.Login {
 	}
 
 	on(t, c.machines[0], "/opt/weir/kafka/current/bin/kafka-acls.sh --bootstrap-server 172.30.130.11:9091 --command-config /etc/weir/kafka/login.properties --add --allow-principal User:mallory --operation Read --topic orders")
-	if err := c.write(securedStack, staying+tillWithCertificate); err != nil {
-		t.Fatal(err)
-	}
-	wantAll(t, c.up(t, "--no-verify"), "1 removed")
+	c.setFile(t, staying+tillWithCertificate)
+	wantAll(t, c.mustOps(t, 0, "up", "--no-verify").all(), "1 removed")
 	if err := leaving.Write("orders"); !errors.Is(err, sarama.ErrTopicAuthorizationFailed) {
-		t.Errorf("a removed user writes on an open connection: got %v", err)
+		t.Errorf("writing as a removed user on an open connection: got %v, want an authorization error", err)
 	}
 	c.connect(t, seller).AssertShopPermissions(t)
 	if err := c.authenticateAll(t.Context(), till); !errors.Is(err, adminapi.ErrWrongPassword) {
 		t.Errorf("the password of a user that changed to mTLS: got %v, want it to be rejected", err)
 	}
 	on(t, c.machines[0], "/opt/weir/kafka/current/bin/kafka-configs.sh --bootstrap-server 172.30.130.11:9091 --command-config /etc/weir/kafka/login.properties --alter --entity-type clients --entity-default --add-config producer_byte_rate=9000000")
-	wantAll(t, c.mustOps(t, 10, "drift", "--stack", securedStack).stdout, "right mallory: Read on topic orders", "quota default client-id")
-	wantAll(t, c.mustOps(t, 0, "quota", "delete", "--yes", "--stack", securedStack).stdout, "1 quota deleted")
-	wantAll(t, c.mustOps(t, 2, "quota", "delete", "default client-id", "--stack", securedStack).all(), "has no undeclared quota")
-	c.mustOps(t, 0, "acl", "delete", "--yes", "--stack", securedStack)
-	wantNone(t, c.mustOps(t, 0, "acl", "list", "--stack", securedStack).stdout, "mallory", "leaving")
+	wantAll(t, c.mustOps(t, 10, "drift").stdout, "right mallory: Read on topic orders", "quota default client-id")
+	wantAll(t, c.mustOps(t, 0, "quota", "delete", "--yes").stdout, "1 quota deleted")
+	wantAll(t, c.mustOps(t, 2, "quota", "delete", "default client-id").all(), "has no undeclared quota")
+	c.mustOps(t, 0, "acl", "delete", "--yes")
+	wantNone(t, c.mustOps(t, 0, "acl", "list").stdout, "mallory", "leaving")
 	return c.testRotation(t, seller)
 }
 
 // testRotation rotates a user's password. Both passwords must work until the old one is revoked.
 func (c securedCluster) testRotation(t *testing.T, old adminapi.Login) adminapi.Login {
 	t.Helper()
-	output := c.mustOps(t, 0, "user", "password", old.User, "--yes", "--stack", securedStack).all()
+	output := c.mustOps(t, 0, "user", "password", old.User, "--yes").all()
 	next := c.login(t, old.User)
 	if err := errors.Join(c.authenticateAll(t.Context(), old), c.authenticateAll(t.Context(), next)); err != nil || old.Password == next.Password {
 		t.Errorf("during a rotation: %v", err)
 	}
-	c.mustOps(t, 2, "user", "password", old.User, "--revoke-old="+next.Mechanism, "--yes", "--stack", securedStack)
-	output += c.mustOps(t, 0, "user", "password", old.User, "--revoke-old", "--yes", "--stack", securedStack).all()
+	c.mustOps(t, 2, "user", "password", old.User, "--revoke-old="+next.Mechanism, "--yes")
+	output += c.mustOps(t, 0, "user", "password", old.User, "--revoke-old", "--yes").all()
 	revoked := func(ctx context.Context) error {
 		if err := c.authenticateAll(ctx, old); !errors.Is(err, adminapi.ErrWrongPassword) {
 			return errors.New("the old password still works")

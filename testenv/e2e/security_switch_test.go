@@ -22,16 +22,16 @@ func (c procedureCluster) enableAuthentication(t *testing.T, secured layout) {
 	anonymous := startLoad(t, "anonymous", c.addresses(3, 9092))
 	c.declareLayout(t, secured)
 	c.killAfterFirstRestart(t, "up", "--no-verify")
-	wantAll(t, c.run(t, "up", "--no-verify"), anonymousAccessNotice)
-	wantAll(t, c.run(t, "up", "--no-verify"), anonymousAccessNotice, procedureSubnet+"1 on port 9092")
+	wantAll(t, c.mustOps(t, 0, "up", "--no-verify").all(), anonymousAccessNotice)
+	wantAll(t, c.mustOps(t, 0, "up", "--no-verify").all(), anonymousAccessNotice, procedureSubnet+"1 on port 9092")
 
 	c.permit(t, "mover") // an undeclared ACL must survive the switch
 	authenticated := startLoadAs(t, "authenticated", c.addresses(3, kafka.DefaultTLSPort), c.clientConfig(t, "mover"))
 	anonymous.finish(t)
-	wantNone(t, c.run(t, "up", "--yes-disconnect-clients", "--no-verify"), anonymousAccessNotice)
+	wantNone(t, c.mustOps(t, 0, "up", "--yes-disconnect-clients", "--no-verify").all(), anonymousAccessNotice)
 	authenticated.finish(t)
-	wantAccessControlAt(t, procedureSubnet+"11", c.ca(t, procedureStack), "after the switch")
-	c.run(t, "acl", "delete", "mover", "--yes")
+	wantAccessControlAt(t, procedureSubnet+"11", c.ca(t), "after the switch")
+	c.mustOps(t, 0, "acl", "delete", "mover", "--yes")
 	c.wantSettled(t)
 }
 

@@ -25,11 +25,7 @@ func serverPIDs(t *testing.T) [2][3]string {
 
 func testUp_RejectsSettingsThatWouldSplitCluster(t *testing.T) {
 	p := cluster(t)
-	t.Cleanup(func() {
-		if err := p.write(stackName, stackConfig); err != nil {
-			t.Error(err)
-		}
-	})
+	t.Cleanup(func() { p.setFile(t, stackConfig) })
 	const files = "cat /etc/weir/*/*.properties /etc/systemd/system/weir-*.service /var/lib/weir/manifest/*; stat -c '%n %U %a' /var/lib/weir/*"
 	before, filesBefore := serverPIDs(t), inside(t, "weir-1", "sh", "-c", files)
 	for _, c := range []struct{ verb, section string }{{"preview", "Kafka."}, {"up", "ZooKeeper."}} {
@@ -39,19 +35,17 @@ func testUp_RejectsSettingsThatWouldSplitCluster(t *testing.T) {
 		if c.verb == "up" {
 			refused["Kafka.version"] = stacktest.Others()["Kafka.version"]
 		}
-		if err := p.write(stackName, stacktest.Change(t, stackConfig, refused)); err != nil {
-			t.Fatal(err)
-		}
-		output := p.mustOps(t, 1, c.verb, "--stack", stackName).all()
+		p.setFile(t, stacktest.Change(t, stackConfig, refused))
+		output := p.mustOps(t, 1, c.verb).all()
 		for _, key := range slices.Sorted(maps.Keys(refused)) {
 			section, name, _ := strings.Cut(key, ".")
 			wantAll(t, output, strings.ToLower(section)+"."+name+" is currently ")
 		}
 	}
 	if now := serverPIDs(t); now != before {
-		t.Errorf("servers were restarted: %v, were %v", now, before)
+		t.Errorf("after the refusals: got PIDs %v, want %v", now, before)
 	}
 	if filesAfter := inside(t, "weir-1", "sh", "-c", files); filesAfter != filesBefore {
-		t.Errorf("the machine is not as it was:\n%s", difference(filesBefore, filesAfter))
+		t.Errorf("got these changes on the machine, want none:\n%s", difference(filesBefore, filesAfter))
 	}
 }

@@ -2,7 +2,7 @@ package e2e
 
 import (
 	"fmt"
-	"strings"
+	"slices"
 	"testing"
 	"time"
 )
@@ -50,70 +50,70 @@ func testSmoke_MigratesAndOperatesSecuredCluster(t *testing.T) {
 }
 
 func (s *smoke) installSource(t *testing.T) {
-	s.old.up(t, 0, oldSections+"topics: [{name: orders, partitions: 3}]\n")
+	s.old.apply(t, 0, s.old.stackFile(t, oldSections+"topics: [{name: orders, partitions: 3}]\n"))
 	s.atOld = newShopClient(t, s.old.machines[0].Address+":9092", nil)
 }
 
 func (s *smoke) installSecured(t *testing.T) {
-	s.next.up(t, 0, smokeBrokers)
-	wantAccessControlAt(t, s.next.machines[0].Address, s.next.ca(t, s.next.name), "a new cluster")
+	s.next.apply(t, 0, s.next.stackFile(t, smokeBrokers))
+	wantAccessControlAt(t, s.next.machines[0].Address, s.next.ca(t), "a new cluster")
 }
 
 // cutOver adds the other components, which must restart no broker, and moves the consumer group.
 func (s *smoke) cutOver(t *testing.T) {
-	before := s.next.pids(t, "weir-kafka.service")
+	before := s.next.mainPIDs(t, kafkaUnit)
 	s.next.setSecret(t, "password.shop", mirrorPassword)
 	s.base, s.fromOld = smokeBrokers+smokeComponents, mirrorOf(s.atOld)
 	s.migrate(t)
-	if after := s.next.pids(t, "weir-kafka.service"); after != before {
-		t.Errorf("adding components restarted brokers: processes %q, were %q", after, before)
+	if after := s.next.mainPIDs(t, kafkaUnit); !slices.Equal(after, before) {
+		t.Errorf("after adding components: got broker PIDs %q, want %q", after, before)
 	}
-	s.next.run(t, 0, "user", "credentials", "app")
+	s.next.mustOps(t, 0, "user", "credentials", "app")
 	if s.copied = s.asApp().records(t, mirrored); len(s.copied) != s.sent {
-		t.Errorf("kcat read %d records, want %d", len(s.copied), s.sent)
+		t.Errorf("got %d records from kcat, want %d", len(s.copied), s.sent)
 	}
 }
 
 // asApp returns the new cluster with the helpers that read it as the user app.
 func (s *smoke) asApp() backupCluster {
-	return backupCluster{project: s.next.project, stack: s.next.name}
+	return backupCluster{project: s.next.withEnv(backupSlow)}
 }
 
 func (s *smoke) restore(t *testing.T) {
 	c := s.asApp()
-	c.await(t, 0, "backup verify --live -o json", fmt.Sprintf(`"compared": %d`, s.sent))
-	wantAll(t, c.run(t, 0, "backup restore --topic orders --rename orders=orders-restored --yes"), "restored orders-restored")
+	c.awaitOps(t, 0, fmt.Sprintf(`"compared": %d`, s.sent), "backup", "verify", "--live", "-o", "json")
+	wantAll(t, c.mustOps(t, 0, "backup", "restore", "--topic", "orders", "--rename", "orders=orders-restored", "--yes").all(), "restored orders-restored")
 	wantLines(t, "the restored topic", c.records(t, "orders-restored"), s.copied)
 }
 
 func (s *smoke) repairStoppedBroker(t *testing.T) {
 	on(t, s.next.machines[2], "systemctl stop weir-kafka.service")
-	s.next.alerts(t, s.next.name, 4*time.Minute, "BrokerDown")
+	s.next.alerts(t, 4*time.Minute, "BrokerDown")
 	applied := s.next.file(t)
-	s.next.declare(t, smokeBrokers+shopUser) // ops up would remove all other components
-	wantAll(t, s.next.run(t, 0, "repair", "--yes", "--no-verify").all(), "1 changed", "unapplied edits (backups, connect")
+	s.next.setFile(t, s.next.stackFile(t, smokeBrokers+shopUser)) // ops up would remove all other components
+	wantAll(t, s.next.mustOps(t, 0, "repair", "--yes", "--no-verify").all(), "1 changed", "unapplied edits (backups, connect")
 	s.next.setFile(t, applied)
 	on(t, s.next.machines[2], "systemctl is-active weir-kafka.service")
 }
 
 func (s *smoke) roll(t *testing.T) {
-	before := strings.Fields(s.next.pids(t, "weir-kafka.service"))
-	s.next.run(t, 0, "roll", "--yes", "--slow", busyHost)
-	s.next.wantReceipt(t, s.next.name)
-	for i, pid := range strings.Fields(s.next.pids(t, "weir-kafka.service")) {
+	before := s.next.mainPIDs(t, kafkaUnit)
+	s.next.mustOps(t, 0, "roll", "--yes", "--slow", busyHost)
+	s.next.wantReceipt(t)
+	for i, pid := range s.next.mainPIDs(t, kafkaUnit) {
 		if pid == before[i] {
-			t.Errorf("the broker on %s was not restarted", s.next.machines[i].Name)
+			t.Errorf("broker on %s: got the same PID, want a restart", s.next.machines[i].Name)
 		}
 	}
-	wantAll(t, s.next.run(t, 0, "verify", "--exit-when-healthy", "--slow", busyHost).stdout, "is healthy")
+	wantAll(t, s.next.mustOps(t, 0, "verify", "--exit-when-healthy", "--slow", busyHost).stdout, "is healthy")
 	wantLines(t, mirrored, s.asApp().records(t, mirrored), s.copied)
 }
 
 func (s *smoke) down(t *testing.T) {
-	s.next.run(t, 0, "down", "--yes")
+	s.next.mustOps(t, 0, "down", "--yes")
 	for _, m := range s.next.machines {
 		if units := on(t, m, "systemctl list-units --no-legend --plain --state=active 'weir-*.service' 'weir-*.timer'"); units != "" {
-			t.Errorf("units are still active on %s:\n%s", m.Name, units)
+			t.Errorf("%s: got active units, want none:\n%s", m.Name, units)
 		}
 	}
 }
@@ -121,11 +121,11 @@ func (s *smoke) down(t *testing.T) {
 // Kafka, HDFS and Spark share one machine. The suites hdfs and spark use three, and inject faults.
 func testSmoke_SparkCountsWithCheckpointsOnHDFS(t *testing.T) {
 	stack := newSSHStack(t, "batch", 6)
-	stack.up(t, 0, oldSections+smokeSpark)
+	stack.apply(t, 0, stack.stackFile(t, oldSections+smokeSpark))
 	s := &spark{project: stack.project, sent: recount{}}
 	s.connect(t, stack.machines[0].Address+":9092", loadConfig())
 	s.send(t, 1000)
 	s.awaitTotals(t)
 	wantAll(t, on(t, stack.machines[0], "HADOOP_USER_NAME=spark /opt/weir/hdfs/current/bin/hdfs dfs -ls -R /spark/popular"), "/offsets/0")
-	stack.run(t, 0, "verify", "--only", "hdfs,spark,jobs", "--slow", busyHost)
+	stack.mustOps(t, 0, "verify", "--only", "hdfs,spark,jobs", "--slow", busyHost)
 }

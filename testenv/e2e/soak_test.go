@@ -77,9 +77,9 @@ func soakRound(t *testing.T, random *rand.Rand) {
 	}
 	p.mustOps(t, 0, "down", "--stack", soakStack, "--yes")
 	if left := sweepSoak(t); len(left) > 0 {
-		t.Errorf("down left containers and networks: %v", left)
+		t.Errorf("after ops down: got %v, want no containers or networks", left)
 	}
-	p.wantOnlyLogs(t, soakStack)
+	p.forStack(soakStack).wantOnlyLogs(t)
 }
 
 // killUpAfter starts ops up and kills it, along with all its child processes, after a delay. If it exits before
@@ -139,7 +139,7 @@ func envInt(t *testing.T, name string, fallback int) int {
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 1 {
-		t.Fatalf("%s is %q, want a whole number of at least 1", name, text)
+		t.Fatalf("%s: got %q, want a positive integer", name, text)
 	}
 	return n
 }

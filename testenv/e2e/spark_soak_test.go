@@ -53,7 +53,7 @@ func (s *spark) killExecutors(t *testing.T) {
 		killed += on(t, s.machine(number+1), "pkill -KILL -f [C]oarseGrainedExecutorBackend && echo killed || true")
 	}
 	if killed == "" {
-		t.Error("no machine had an executor")
+		t.Error("got no machine with an executor, want one")
 	}
 }
 
@@ -67,10 +67,10 @@ func TestAlerts_FireOnSparkAndHDFSFaults_Soak(t *testing.T) {
 	const hdfs = "HADOOP_USER_NAME=spark /opt/weir/hdfs/current/bin/hdfs dfs "
 	on(t, s.machine(2), hdfs+"-put /etc/services /spark/three && "+hdfs+"-D dfs.replication=1 -put /etc/services /spark/one")
 	on(t, s.machine(2), "systemctl stop weir-hdfs-datanode.service weir-spark-worker.service")
-	s.alerts(t, sparkStack, 5*time.Minute, "SparkWorkerMissing")
-	s.alerts(t, sparkStack, 15*time.Minute, "HdfsBlocksMissing", "HdfsBlocksUnderReplicated")
+	s.alerts(t, 5*time.Minute, "SparkWorkerMissing")
+	s.alerts(t, 15*time.Minute, "HdfsBlocksMissing", "HdfsBlocksUnderReplicated")
 	on(t, s.machine(2), "systemctl start weir-hdfs-datanode.service weir-spark-worker.service")
-	s.alerts(t, sparkStack, 5*time.Minute)
+	s.alerts(t, 5*time.Minute)
 }
 
 // The driver and executors authenticate to Kafka without leaking the job's private key into their files or
@@ -81,7 +81,7 @@ func TestSparkCountsOnSecuredCluster_Soak(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.mustOps(t, 0, "up", "--stack", sparkStack, "--yes", "--no-verify")
-	own, config := s.ca(t, sparkStack), loadConfig()
+	own, config := s.ca(t), loadConfig()
 	issued, err := own.Issue("172.30.97.11", time.Now())
 	if err != nil {
 		t.Fatal(err)
@@ -94,7 +94,7 @@ func TestSparkCountsOnSecuredCluster_Soak(t *testing.T) {
 
 	key := on(t, s.machine(3), `sed -n 's/^ssl.keystore.key=[^n]*n\(.\{40\}\).*/\1/p' /etc/weir/job-popular/kafka.properties`)
 	if key = strings.TrimSpace(key); len(key) != 40 {
-		t.Fatalf("no key was found, but %q", key)
+		t.Fatalf("got %q, want a key of 40 characters", key)
 	}
 	for number := range 3 {
 		on(t, s.machine(number+1), "! grep -rqF -D skip '"+key+"' /var /opt /tmp /root && ! journalctl --no-pager | grep -qF '"+key+"'")

@@ -15,7 +15,6 @@ import (
 
 	"weir/jobs/behavior"
 	"weir/jobs/popularity/snapshot"
-	"weir/testenv"
 )
 
 // sparkStack is the stack of a cluster with HDFS and Spark.
@@ -51,19 +50,9 @@ type spark struct {
 
 func newSpark(t *testing.T) *spark {
 	t.Helper()
-	s := &spark{project: newTestProject(t), sent: recount{}}
-	if _, err := testenv.Sweep(t.Context(), sparkStack); err != nil { // clean up after a killed run
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if _, err := testenv.Sweep(cleanupContext(t), sparkStack); err != nil {
-			t.Error(err)
-		}
-	})
+	s := &spark{project: newProject(t, sparkStack).withContainers(t, "spark-", 3), sent: recount{}}
 	s.compile(t)
-	if err := s.write(sparkStack, sparkConfig); err != nil {
-		t.Fatal(err)
-	}
+	s.setFile(t, sparkConfig)
 	return s
 }
 
@@ -89,10 +78,6 @@ func (s *spark) compile(t *testing.T) {
 			t.Fatalf("%s: %v: %s", c[0], err, out)
 		}
 	}
-}
-
-func (s *spark) machine(number int) testenv.Machine {
-	return testenv.Machine{Stack: sparkStack, Name: fmt.Sprintf("spark-%d", number)}
 }
 
 // send produces n messages and adds them to the expected totals.
@@ -164,7 +149,7 @@ func (s *spark) published(t *testing.T) (map[string]behavior.Sums, error) {
 		found, ok := view.Snapshot(p)
 		next, err := s.client.GetOffset("user-behavior-topic", p, sarama.OffsetNewest)
 		if err != nil || !ok || found.NextOffset != next {
-			return nil, fmt.Errorf("partition %d: counted up to %d of %d: %w", p, found.NextOffset, next, err)
+			return nil, fmt.Errorf("partition %d: got offset %d, want %d: %w", p, found.NextOffset, next, err)
 		}
 		for _, page := range slices.Sorted(maps.Keys(found.Pages)) {
 			sums := all[page]
@@ -180,7 +165,7 @@ func (s *spark) published(t *testing.T) (map[string]behavior.Sums, error) {
 // begin deploys the cluster and connects to it.
 func (s *spark) begin(t *testing.T) {
 	t.Helper()
-	s.mustOps(t, 0, "up", "--stack", sparkStack, "--yes", "--no-verify")
+	s.mustOps(t, 0, "up", "--yes", "--no-verify")
 	s.connect(t, "172.30.97.11:9092", loadConfig())
 }
 
@@ -197,7 +182,7 @@ func (s *spark) connect(t *testing.T, broker string, config *sarama.Config) {
 // printed returns all matches of pattern in the logs of the user-supplied job.
 func (s *spark) printed(t *testing.T, pattern string) []string {
 	t.Helper()
-	logs := s.mustOps(t, 0, "job", "logs", "own", "--stack", sparkStack, "--lines", "10000").stdout
+	logs := s.mustOps(t, 0, "job", "logs", "own", "--lines", "10000").stdout
 	return regexp.MustCompile(pattern).FindAllString(logs, -1)
 }
 
@@ -207,12 +192,12 @@ func testSpark_CountsEveryMessageOnce(t *testing.T) {
 	s.send(t, 1000)
 	s.awaitTotals(t)
 	const batch = `counted \d+ rows`
-	eventuallyWithin(t, sparkTimeout, "a program of one's own runs, with its arguments, and its query has results", func() bool {
+	eventuallyWithin(t, sparkTimeout, "the custom program runs with its arguments, and its query has results", func() bool {
 		return len(s.printed(t, `sum 999000 \[a b \$x\]`)) > 0 && len(s.printed(t, batch)) > 1
 	})
 
 	on(t, s.machine(3), "systemctl kill --signal=KILL weir-job-popular.service")
-	s.mustOps(t, 0, "job", "restart", "own", "--stack", sparkStack, "--yes")
+	s.mustOps(t, 0, "job", "restart", "own", "--yes")
 	before := len(s.printed(t, batch))
 	s.send(t, 1000)
 	s.awaitTotals(t)
@@ -222,8 +207,8 @@ func testSpark_CountsEveryMessageOnce(t *testing.T) {
 		return len(rows) > before+1 // one batch may be replayed after the restart
 	})
 	if slices.Contains(rows[1:], rows[0]) {
-		t.Errorf("the query began anew with the job: %q", rows)
+		t.Errorf("got the rows %q, want the query to resume without repeating the first", rows)
 	}
-	wantAll(t, s.mustOps(t, 0, "up", "--stack", sparkStack, "--yes", "--no-verify").all(), ": no changes")
-	s.mustOps(t, 0, "verify", "--stack", sparkStack, "--only", "hdfs,spark,jobs")
+	wantAll(t, s.mustOps(t, 0, "up", "--yes", "--no-verify").all(), ": no changes")
+	s.mustOps(t, 0, "verify", "--only", "hdfs,spark,jobs")
 }

@@ -145,8 +145,8 @@ func testSSH_MachineIsReachedByEveryMethod(t *testing.T) {
 	n.values = map[string]any{"gate": n.gate, "second": n.second, "inner": n.inner, "key": n.key, "encrypted": n.encrypted}
 	six := ipv6(t, n.inner)
 	n.values["six"], n.values["known"] = six, newFile(t, "known_hosts", six+" "+n.inner.HostKey+"\n")
-	p := newTestProject(t)
-	p.pulumi(t, "", "stack", "init", "--no-select", "reached")
+	p := newProject(t, "reached")
+	p.initPulumiStack(t)
 	undo(t, n.inner, resetHost)
 	for _, w := range sshCases {
 		t.Run(w.name, func(t *testing.T) {
@@ -155,11 +155,11 @@ func testSSH_MachineIsReachedByEveryMethod(t *testing.T) {
 				w.arrange(t, n)
 			}
 			if !w.up {
-				wantCleanOutput(t, p.preflight(t, 0, "--stack", "reached").result, w.secrets)
+				wantCleanOutput(t, p.preflight(t, 0).result, w.secrets)
 				return
 			}
 			on(t, n.inner, "rm -f "+limitsFile)
-			r := p.mustOps(t, 0, "up", "--stack", "reached", "--no-verify")
+			r := p.mustOps(t, 0, "up", "--no-verify")
 			wantCleanOutput(t, r, w.secrets)
 			on(t, n.inner, "test -s "+limitsFile)
 		})
@@ -169,10 +169,8 @@ func testSSH_MachineIsReachedByEveryMethod(t *testing.T) {
 func (w sshCase) write(t *testing.T, p project, values map[string]any) {
 	t.Helper()
 	config := strings.NewReplacer("MACHINE", w.machine, "SSH", w.ssh).Replace(reachedConfig)
-	if err := p.write("reached", fill(t, config, values)); err != nil {
-		t.Fatal(err)
-	}
-	p.secrets(t, "reached", w.secrets)
+	p.setFile(t, fill(t, config, values))
+	p.setPulumiSecrets(t, w.secrets)
 }
 
 // ipv6 assigns an IPv6 address to a machine and returns it. If the kernel or Docker lacks IPv6 support, the
@@ -181,7 +179,7 @@ func ipv6(t *testing.T, m testenv.Machine) string {
 	t.Helper()
 	address, err := m.IPv6(t.Context())
 	if err != nil {
-		t.Fatalf("no IPv6 address for %s: %v; on this computer nothing of IPv6 is shown (see /proc/sys/net/ipv6/conf/all/disable_ipv6, and the engine's ip6tables)", m.Name, err)
+		t.Fatalf("cannot assign an IPv6 address to %s: %v; check /proc/sys/net/ipv6/conf/all/disable_ipv6 and Docker's ip6tables setting", m.Name, err)
 	}
 	eventually(t, "sshd answers on IPv6", func() bool {
 		conn, err := net.DialTimeout("tcp", net.JoinHostPort(address, "22"), time.Second) // short timeout, because the first attempt may hang with no route
@@ -203,7 +201,7 @@ func allowOnly(t *testing.T, m testenv.Machine, port, from string) {
 	conn, err := net.DialTimeout("tcp", net.JoinHostPort(m.Address, port), settleTimeout)
 	if err == nil {
 		_ = conn.Close()
-		t.Fatalf("port %s of %s is open to this computer in spite of the firewall", port, m.Name)
+		t.Fatalf("got a connection to port %s of %s, want the firewall to block it", port, m.Name)
 	}
 }
 

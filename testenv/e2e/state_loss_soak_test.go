@@ -94,7 +94,7 @@ func (l lostStateCluster) watchPlaintextPorts(t *testing.T) {
 			for ctx.Err() == nil {
 				if conn, err := net.Dial("tcp", address); err == nil {
 					_ = conn.Close()
-					t.Errorf("%s is open to everybody", address)
+					t.Errorf("got a connection to %s, want the port closed", address)
 					return
 				}
 				time.Sleep(100 * time.Millisecond)
@@ -112,7 +112,7 @@ func TestSecuredCluster_SurvivesStateLoss_Soak(t *testing.T) {
 			l := newLostStateCluster(t, numbers...)
 			l.mustOps(t, 0, "up", "--stack", lostStack, "--yes", "--no-verify")
 			l.watchPlaintextPorts(t)
-			login := l.login(t, lostStack, "shop")
+			login := l.forStack(lostStack).login(t, "shop")
 			config := loadConfig()
 			if err := login.Apply(config); err != nil {
 				t.Fatal(err)

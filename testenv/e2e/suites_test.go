@@ -61,6 +61,7 @@ func TestCluster(t *testing.T) {
 	// The shared cluster is gone after the next scenario.
 	t.Run("Down_LeavesNothingBehind", testDown_LeavesNothingBehind)
 	t.Run("PulumiCLI_StackLifecycle", testPulumiCLI_StackLifecycle)
+	t.Run("Up_RestoresDirectoryMode", testUp_RestoresDirectoryMode)
 }
 
 // TestAdopt uses bare machines on which Kafka was installed manually.

@@ -46,13 +46,13 @@ func testTestcluster_KillAndHealBroker(t *testing.T) {
 		_, _, err = p.SendMessage(&sarama.ProducerMessage{Topic: "made-by-its-first-record", Value: sarama.StringEncoder("x")})
 		return err
 	}
-	eventually(t, "a record makes its topic", func() bool { return send() == nil })
+	eventually(t, "producing a record creates its topic", func() bool { return send() == nil })
 	wantShareGroupToConsume(t, c)
 	if err := c.Fault(t.Context(), testcluster.Kill, c.Machines[0]); err != nil {
 		t.Fatal(err)
 	}
 	if send() == nil {
-		t.Error("a record was written while the only broker was dead")
+		t.Error("got an acknowledgement while the only broker was down, want an error")
 	}
 	if err := c.Fault(t.Context(), testcluster.Heal, c.Machines[0]); err != nil {
 		t.Fatal(err)
@@ -70,11 +70,11 @@ func testTestcluster_KillAndHealBroker(t *testing.T) {
 func wantGone(t *testing.T, c *testcluster.Cluster) {
 	t.Helper()
 	if _, err := os.Stat(c.Dir); err == nil {
-		t.Errorf("%s is left", c.Dir)
+		t.Errorf("got the directory %s, want it removed", c.Dir)
 	}
 	for _, m := range c.Machines {
 		if s, err := testenv.Inspect(context.WithoutCancel(t.Context()), c.Name, m); err != nil || s.Exists {
-			t.Errorf("container %s is left (%v)", m, err)
+			t.Errorf("got container %s (error %v), want it removed", m, err)
 		}
 	}
 }
@@ -96,7 +96,7 @@ func wantShareGroupToConsume(t *testing.T, c *testcluster.Cluster) {
 func testOpsTest_RemovesClusterAfterKill(t *testing.T) {
 	for name, target := range map[string]string{"process group": "0", "only ops": "$PPID"} {
 		t.Run(name, func(t *testing.T) {
-			cmd := newTestProject(t).command(t.Context(), "test", "--", "sh", "-c",
+			cmd := newProject(t, "").command(t.Context(), "test", "--", "sh", "-c",
 				`bin/ops topic list >/dev/null; sleep 600 >/dev/null 2>&1 & printf '%s\n' "$PULUMI_STACK" "$WEIR_ROOT" $!; kill -KILL `+target+"; wait")
 			cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 			out, err := cmd.Output()
@@ -116,7 +116,7 @@ func testOpsTest_RemovesClusterAfterKill(t *testing.T) {
 
 // The inner run loses its keeper too, so it leaves a cluster in a later slot than the one that the next run takes.
 func testOpsTest_RunsInParallel(t *testing.T) {
-	p := newTestProject(t)
+	p := newProject(t, "")
 	command(t, "docker", "network", "create", "--subnet", "172.30.200.0/24", stackName+"-unrelated")
 	defer command(t, "docker", "network", "rm", stackName+"-unrelated")
 	const script = `grep "$KAFKA_BOOTSTRAP_SERVERS" "$KAFKA_CLIENT_PROPERTIES" && bin/ops topic create outer --yes &&

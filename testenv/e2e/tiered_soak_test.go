@@ -27,16 +27,16 @@ func TestTieredStorage_Lifecycle_Soak(t *testing.T) {
 	following := strings.Replace(settings, "PLAINTEXT", "inter-broker", 1)
 	wantReadable := func(t *testing.T) {
 		eventuallyWithin(t, 2*time.Minute, "all offloaded records", func() bool {
-			r, err := s.ops(t.Context(), "console", "consumer", "events", "--from-beginning", "--to-end", "--stack", s.name)
+			r, err := s.ops(t.Context(), "console", "consumer", "events", "--from-beginning", "--to-end", "--stack", s.stack)
 			return err == nil && strings.Count(r.stdout, "\n") == records || !pace(t.Context(), time.Second)
 		})
 	}
 
 	step(t, "offload", func(t *testing.T) {
 		s.up(t, 0, fmt.Sprintf(tieredBroker, tieredPlugin, settings))
-		s.run(t, 0, "topic", "create", "events", "--yes", "--partitions", "1",
+		s.mustOps(t, 0, "topic", "create", "events", "--yes", "--partitions", "1",
 			"--config", "remote.storage.enable=true", "--config", "segment.bytes=1048576", "--config", "local.retention.ms=1000")
-		producer := s.command(t.Context(), "console", "producer", "events", "--stack", s.name)
+		producer := s.command(t.Context(), "console", "producer", "events", "--stack", s.stack)
 		producer.Stdin = strings.NewReader(strings.Repeat(strings.Repeat("x", 1000)+"\n", records))
 		if out, err := producer.CombinedOutput(); err != nil {
 			t.Fatalf("%v\n%s", err, out)
@@ -51,10 +51,10 @@ func TestTieredStorage_Lifecycle_Soak(t *testing.T) {
 		before := s.pids(t, "weir-kafka.service")
 		for _, without := range []string{fmt.Sprintf(tieredBroker, "", ""), fmt.Sprintf(tieredBroker, "", settings), fmt.Sprintf(tieredBroker, tieredPlugin, "")} {
 			wantAll(t, s.up(t, 1, without), "cannot remove tiered storage", "would be unreadable: events")
-			wantAll(t, s.run(t, 1, "preview").all(), "would be unreadable: events")
+			wantAll(t, s.mustOps(t, 1, "preview").all(), "would be unreadable: events")
 		}
 		if after := s.pids(t, "weir-kafka.service"); after != before {
-			t.Errorf("the broker's process is %s, was %s", after, before)
+			t.Errorf("got broker PID %s, want %s", after, before)
 		}
 	})
 
@@ -69,15 +69,15 @@ func TestTieredStorage_Lifecycle_Soak(t *testing.T) {
 		const keystore = "rlmm.config.remote.log.metadata.common.client.ssl.keystore.location: /etc/weir/kafka/broker-current.pem, "
 		s.up(t, 0, fmt.Sprintf(tieredBroker, tieredPlugin, following+keystore)+secure)
 		for _, flag := range []string{"--rotate-ca", "--reissue", "--drop-old-ca"} {
-			s.run(t, 0, "certificate", flag, "--yes")
+			s.mustOps(t, 0, "certificate", flag, "--yes")
 			wantReadable(t)
 		}
 	})
 
 	step(t, "remove", func(t *testing.T) {
-		s.run(t, 0, "config", "set", "topic", "events", "remote.log.copy.disable=true", "local.retention.ms=-2", "local.retention.bytes=-2", "--yes")
-		s.run(t, 0, "config", "set", "topic", "events", "remote.storage.enable=false", "remote.log.delete.on.disable=true", "--yes")
+		s.mustOps(t, 0, "config", "set", "topic", "events", "remote.log.copy.disable=true", "local.retention.ms=-2", "local.retention.bytes=-2", "--yes")
+		s.mustOps(t, 0, "config", "set", "topic", "events", "remote.storage.enable=false", "remote.log.delete.on.disable=true", "--yes")
 		s.up(t, 0, fmt.Sprintf(tieredBroker, "", "")+secure)
-		s.run(t, 0, "verify", "--only", "topics")
+		s.mustOps(t, 0, "verify", "--only", "topics")
 	})
 }

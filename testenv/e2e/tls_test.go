@@ -20,13 +20,13 @@ func (k kraft) wantTLSWrites(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, c := range []struct{ caPEM, wantErr string }{
-		{k.mustOps(t, 0, "certificate", "--stack", kraftStack).stdout, ""},
+		{k.mustOps(t, 0, "certificate").stdout, ""},
 		{other.Certificate, "certificate signed by unknown authority"},
 	} {
 		config := loadConfig()
 		config.Net.TLS.Enable, config.Net.TLS.Config = true, &tls.Config{RootCAs: x509.NewCertPool()}
 		if !config.Net.TLS.Config.RootCAs.AppendCertsFromPEM([]byte(c.caPEM)) {
-			t.Fatalf("no certificate: %q", c.caPEM)
+			t.Fatalf("got %q, want a certificate in PEM format", c.caPEM)
 		}
 		err := writeTo(k.tlsBrokers(), config)
 		if (err != nil) != (c.wantErr != "") || err != nil && !strings.Contains(err.Error(), c.wantErr) {

@@ -13,21 +13,15 @@ func withTopic(line string) string {
 
 func testTopic_CreateUpdateAndDelete(t *testing.T) {
 	p := cluster(t)
-	t.Cleanup(func() {
-		if err := p.write(stackName, stackConfig); err != nil {
-			t.Error(err)
-		}
-	})
+	t.Cleanup(func() { p.setFile(t, stackConfig) })
 	up := func(code int, line string) result {
 		t.Helper()
 		config := stackConfig
 		if line != "" {
 			config = withTopic(line)
 		}
-		if err := p.write(stackName, config); err != nil {
-			t.Fatal(err)
-		}
-		return p.mustOps(t, code, "up", "--stack", stackName, "--no-verify")
+		p.setFile(t, config)
+		return p.mustOps(t, code, "up", "--no-verify")
 	}
 	up(0, "{name: scratch, partitions: 2, replicationFactor: 2}")
 	wantAll(t, described("scratch", t), "PartitionCount: 2", "ReplicationFactor: 2")
@@ -39,7 +33,7 @@ func testTopic_CreateUpdateAndDelete(t *testing.T) {
 	wantAll(t, described("scratch", t), "ReplicationFactor: 3", "retention.ms=600000")
 	wantNone(t, described("scratch", t), "throttled.replicas")
 	if r := up(0, "{name: scratch, partitions: 4, replicationFactor: 3, config: {retention.ms: 600000}}"); !strings.Contains(r.stdout, ": no changes") {
-		t.Errorf("the next up has changes:\n%s", r.all())
+		t.Errorf("got changes in the next update, want none:\n%s", r.all())
 	}
 
 	up(0, "{name: scratch, partitions: 4, replicationFactor: 2, config: {retention.ms: 600000}}")
@@ -68,5 +62,5 @@ func testCalculator_SendsBadRecordToDeadLetterTopic(t *testing.T) {
 	out := inside(t, "weir-3", tools+"kafka-console-consumer.sh", "--bootstrap-server", "172.30.78.13:9092", "--topic", "user-behavior-topic.dead-letter",
 		"--from-beginning", "--max-messages", "1", "--timeout-ms", "60000", "--property", "print.headers=true", "--property", "print.key=true")
 	wantAll(t, out, "page1|many|0.5|1", "clicks")
-	p.mustOps(t, 0, "verify", "--stack", stackName, "--only", "jobs")
+	p.mustOps(t, 0, "verify", "--only", "jobs")
 }

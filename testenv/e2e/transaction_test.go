@@ -43,7 +43,7 @@ func testConsoleConsumer_ReportsOpenTransaction(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	read := []string{"console", "consumer", topic, "--stack", stackName, "--from-beginning", "--to-end"}
+	read := []string{"console", "consumer", topic, "--from-beginning", "--to-end"}
 	write(70)
 	end(producer.CommitTxn)
 	write(20)

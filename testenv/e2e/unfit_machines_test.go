@@ -122,8 +122,8 @@ func wantRefusals(t *testing.T, cases []refusal) {
 		"empty": newFile(t, "known_hosts", ""), "stranger": unauthorizedKey(t),
 	}
 	// All cases can share one stack, because a rejected run adds nothing to its state.
-	p := newTestProject(t)
-	p.pulumi(t, "", "stack", "init", "--no-select", "refused")
+	p := newProject(t, "refused")
+	p.initPulumiStack(t)
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			c.write(t, p, values)
@@ -131,12 +131,12 @@ func wantRefusals(t *testing.T, cases []refusal) {
 				c.arrange(t, first, second)
 			}
 			before := []string{fingerprint(t, first), fingerprint(t, second)}
-			r := p.mustOps(t, 1, "up", "--stack", "refused")
+			r := p.mustOps(t, 1, "up")
 			for _, part := range c.wantErr {
 				wantAll(t, r.stderr, fill(t, part, values))
 			}
 			wantCleanOutput(t, r, c.secrets)
-			checked := p.preflight(t, 10, "--stack", "refused")
+			checked := p.preflight(t, 10)
 			wantCleanOutput(t, checked.result, c.secrets)
 			found := checked.refusal(cmp.Or(c.check, "ssh"), second.Name).Found
 			if c.check == "" {
@@ -146,14 +146,14 @@ func wantRefusals(t *testing.T, cases []refusal) {
 			// Strip the PID, because a child of sshd may briefly hold the port too.
 			found, _, _ = strings.Cut(found, " (pid ")
 			if found == "" || !strings.Contains(r.stderr, found) {
-				t.Errorf("want check %s to find of %s what up says; got %q of\n%s", cmp.Or(c.check, "ssh"), second.Name, found, checked.stdout)
+				t.Errorf("check %s on %s: got %q, want the finding that ops up reports:\n%s", cmp.Or(c.check, "ssh"), second.Name, found, checked.stdout)
 			}
 			wantUnchanged(t, first, before[0])
 			wantUnchanged(t, second, before[1])
 		})
 	}
-	if state := p.pulumi(t, "", "stack", "export", "--stack", "refused"); strings.Contains(state, "weir:index:") {
-		t.Errorf("the state holds resources of what was refused:\n%s", state)
+	if state := p.shell(t, 0, "pulumi stack export").all(); strings.Contains(state, "weir:index:") {
+		t.Errorf("got resources in the state of a refused stack, want none:\n%s", state)
 	}
 }
 
@@ -163,10 +163,8 @@ func (c refusal) write(t *testing.T, p project, values map[string]any) {
 	config := strings.NewReplacer(
 		"SECOND", cmp.Or(c.second, validSecond), "SSH", cmp.Or(c.ssh, validSSH), "REST", cmp.Or(c.rest, validRest),
 	).Replace(refusedConfig)
-	if err := p.write("refused", fill(t, config, values)); err != nil {
-		t.Fatal(err)
-	}
-	p.secrets(t, "refused", c.secrets)
+	p.setFile(t, fill(t, config, values))
+	p.setPulumiSecrets(t, c.secrets)
 }
 
 // newUsers creates two users that accept the machine's SSH key: anna, who needs a password for sudo, and bert,

@@ -28,14 +28,14 @@ func runBounded(t *testing.T, p project, commands []boundedCommand) {
 			ctx, cancel := context.WithTimeout(t.Context(), 3*v.within)
 			defer cancel()
 			began := time.Now()
-			r, err := p.ops(ctx, append([]string{"--stack", stackName}, v.args...)...)
+			r, err := p.ops(ctx, v.args...)
 			took := time.Since(began)
 			if err != nil || took > v.within {
-				t.Errorf("ops %s took %s, want at most %s (%v)\n%s", name, took, v.within, err, r.all())
+				t.Errorf("ops %s: got a duration of %s, want at most %s (error %v)\n%s", name, took, v.within, err, r.all())
 				return
 			}
 			if r.code != v.code {
-				t.Errorf("ops %s: exit code %d, want %d\n%s", name, r.code, v.code, r.all())
+				t.Errorf("ops %s: got exit code %d, want %d\n%s", name, r.code, v.code, r.all())
 			}
 			wantAll(t, "ops "+name+":\n"+r.all(), v.shows...)
 			t.Logf("ops %s: exit code %d after %.1f s", name, r.code, took.Seconds())

@@ -18,5 +18,5 @@ func TestUpgrade_FinalizesAfterBrokerRemoval_Soak(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantAll(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes-finalize", "--no-verify").stderr, "metadata.version 30 of 33", "an upgrade is never finalized in the run that installs it")
-	k.wantFinalized(t, kraftStack, k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes-finalize", "--no-verify"))
+	k.wantFinalized(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes-finalize", "--no-verify"))
 }

@@ -20,17 +20,17 @@ func testUpgrade_ResumesAfterKill(t *testing.T) {
 	l := startLoad(t, "upgraded", k.brokers)
 	c.declareLayout(t, tlsLayout)
 	c.killAfterFirstRestart(t, "up", "--yes", "--no-verify")
-	wantAll(t, c.run(t, "up", "--yes", "--no-verify"), "metadata.version 21 of 33",
+	wantAll(t, c.mustOps(t, 0, "up", "--yes", "--no-verify").all(), "metadata.version 21 of 33",
 		"downgrade by setting kafka.version to 3.9.2, 4.0.2, 4.1.2, 4.2.2 or 4.3.2.", "bin/ops up --stack "+procedureStack+" --yes-finalize")
 	k.wantFeatureTable(t, "4.4.0")
-	wantAll(t, c.run(t, "status"), "metadata.version 21 of 33")
+	wantAll(t, c.mustOps(t, 0, "status").all(), "metadata.version 21 of 33")
 
-	before := k.processes(t)
-	k.wantFinalized(t, procedureStack, c.mustOps(t, 0, "up", "--stack", procedureStack, "--yes-finalize", "--no-verify"))
+	before := k.mainPIDs(t, kafkaUnit)
+	k.wantFinalized(t, c.mustOps(t, 0, "up", "--yes-finalize", "--no-verify"))
 	c.declareLayout(t, kafka3Layout)
-	wantAll(t, c.expect(t, 1, "up", "--yes"), "metadata.version: level 33 is finalized, but Kafka 3.9.2 supports at most 21")
-	if after := k.processes(t); !slices.Equal(after, before) {
-		t.Errorf("finalizing, or a refusal, restarted brokers: processes %v, were %v", after, before)
+	wantAll(t, c.mustOps(t, 1, "up", "--yes").all(), "metadata.version: level 33 is finalized, but Kafka 3.9.2 supports at most 21")
+	if after := k.mainPIDs(t, kafkaUnit); !slices.Equal(after, before) {
+		t.Errorf("after finalizing and the refusals: got PIDs %v, want %v", after, before)
 	}
 	l.finish(t)
 	c.declareLayout(t, tlsLayout)
@@ -56,16 +56,16 @@ func (k kraft) wantFeatureTable(t *testing.T, version string) {
 	supported := k.features(t).Supported
 	for name, levels := range v.Levels {
 		if supported[name].Max != levels.Max {
-			t.Errorf("Kafka %s: %s goes up to %d, the table says %d", version, name, supported[name].Max, levels.Max)
+			t.Errorf("Kafka %s, feature %s: got maximum level %d, want %d", version, name, supported[name].Max, levels.Max)
 		}
 	}
 	if len(supported) != len(v.Levels) {
-		t.Errorf("Kafka %s tells of %d features, the table of %d: %v", version, len(supported), len(v.Levels), supported)
+		t.Errorf("Kafka %s: got %d features, want %d: %v", version, len(supported), len(v.Levels), supported)
 	}
 }
 
 // wantFinalized checks that a run finalized all feature levels and that nothing is left to do.
-func (k kraft) wantFinalized(t *testing.T, stack string, r result) {
+func (k kraft) wantFinalized(t *testing.T, r result) {
 	t.Helper()
 	wantNone(t, r.stderr, "older feature levels")
 	eventually(t, "the first broker reports every feature at its highest level", func() bool {
@@ -78,6 +78,6 @@ func (k kraft) wantFinalized(t *testing.T, stack string, r result) {
 		}
 		return true
 	})
-	wantAll(t, k.mustOps(t, 0, "up", "--stack", stack, "--no-verify").stdout, ": no changes")
-	k.mustOps(t, 0, "drift", "--stack", stack)
+	wantAll(t, k.mustOps(t, 0, "up", "--no-verify").stdout, ": no changes")
+	k.mustOps(t, 0, "drift")
 }

@@ -185,7 +185,7 @@ func brokenDisks() []breakage {
 					"mount -t tmpfs -o size=64m,mode=0750,uid=$(id -u weir-kafka),gid=$(id -g weir-kafka) small "+data+"\n"+
 					"cp -a --sparse=always /mnt/. "+data+"/\nsystemctl start "+kafkaUnit)
 				eventually(t, "the broker is back", func() bool { return inSync(brokers) == nil })
-				p.mustOps(t, 0, "disk", "accept-mount", "weir-3", "--stack", stackName, "--yes")
+				p.mustOps(t, 0, "disk", "accept-mount", "weir-3", "--yes")
 				on(t, machine("weir-3"), "head -c 64M /dev/zero >"+data+"/filler || true")
 			},
 			wants: []want{{check: "disk", machine: "weir-3", found: "/var/lib/weir/kafka has 0 B free of 64 MiB"}},
@@ -205,14 +205,8 @@ func brokenDisks() []breakage {
 // skipStorageCheck lets ops accept tmpfs mounts until the test ends.
 func skipStorageCheck(t *testing.T, p project) {
 	t.Helper()
-	t.Cleanup(func() {
-		if err := p.write(stackName, stackConfig); err != nil {
-			t.Error(err)
-		}
-	})
-	if err := p.write(stackName, stackConfig+"    os: {skipChecks: [storage]}\n"); err != nil {
-		t.Fatal(err)
-	}
+	t.Cleanup(func() { p.setFile(t, stackConfig) })
+	p.setFile(t, stackConfig+"    os: {skipChecks: [storage]}\n")
 }
 
 // wantUpReportsFullDisk checks that a failed ops up names the full data directory on weir-3. The run fails on an
@@ -222,7 +216,7 @@ func wantUpReportsFullDisk(t *testing.T, p project) {
 	const limits = "/etc/security/limits.d"
 	undo(t, machine("weir-3"), "umount "+limits)
 	on(t, machine("weir-3"), "mount -t tmpfs -o ro,mode=0755 empty "+limits)
-	r := p.mustOps(t, 1, "up", "--stack", stackName, "--yes", "--no-verify")
+	r := p.mustOps(t, 1, "up", "--yes", "--no-verify")
 	wantAll(t, r.stderr, "machine weir-3: disk is full: /var/lib/weir/kafka has ")
 	wantNone(t, r.stderr, "machine weir-1: disk is full", "machine weir-2: disk is full")
 }
@@ -457,7 +451,7 @@ func configure(t *testing.T, kind sarama.ConfigResourceType, name, key, value st
 		}
 	})
 	var err error
-	eventually(t, "the broker that is asked knows "+name, func() bool {
+	eventually(t, "the broker's metadata includes "+name, func() bool {
 		err = a.IncrementalAlterConfig(kind, name, map[string]sarama.IncrementalAlterConfigsEntry{
 			key: {Operation: sarama.IncrementalAlterConfigsOperationSet, Value: &value},
 		}, false)
@@ -472,9 +466,9 @@ func configure(t *testing.T, kind sarama.ConfigResourceType, name, key, value st
 func upOnCleanup(t *testing.T, p project) {
 	t.Helper()
 	t.Cleanup(func() {
-		r, err := p.ops(cleanupContext(t), "up", "--stack", stackName, "--no-verify")
+		r, err := p.ops(cleanupContext(t), "up", "--no-verify")
 		if err != nil || r.code != 0 {
-			t.Errorf("up: %v, exit code %d\n%s", err, r.code, r.all())
+			t.Errorf("ops up: got error %v and exit code %d, want 0\n%s", err, r.code, r.all())
 		}
 	})
 }
@@ -508,7 +502,7 @@ func ledBy(t *testing.T, topic string, broker int32) (partition int32, replicas 
 			return p.ID, p.Replicas
 		}
 	}
-	t.Fatalf("broker %d is to lead no partition of %s", broker, topic)
+	t.Fatalf("broker %d: got no partition of %s that prefers it as leader, want one", broker, topic)
 	return 0, nil
 }
 

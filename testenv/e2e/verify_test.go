@@ -71,7 +71,7 @@ func runBreakages(t *testing.T, chosen func(breakage) bool) {
 // cleanups that repair the cluster, so that it runs after them.
 func (p project) wantHealthy(t *testing.T, only []string) {
 	t.Helper()
-	args := []string{"verify", "--stack", stackName, "--exit-when-healthy", "--interval", "1s", "--timeout", recoveryTimeout}
+	args := []string{"verify", "--exit-when-healthy", "--interval", "1s", "--timeout", recoveryTimeout}
 	if len(only) > 0 {
 		args = append(args, "--only", strings.Join(only, ","))
 	} else {
@@ -80,7 +80,7 @@ func (p project) wantHealthy(t *testing.T, only []string) {
 	}
 	r, err := p.ops(cleanupContext(t), args...)
 	if err != nil || r.code != 0 {
-		t.Errorf("mended, and not healthy within %s: %v, exit code %d\n%s", recoveryTimeout, err, r.code, r.all())
+		t.Errorf("ops verify, %s after the repair: got error %v and exit code %d, want 0\n%s", recoveryTimeout, err, r.code, r.all())
 	}
 }
 
@@ -88,7 +88,7 @@ func (p project) wantHealthy(t *testing.T, only []string) {
 // because brokers take a while to detect each other's failures.
 func (b breakage) wantReported(t *testing.T, p project) {
 	t.Helper()
-	args := []string{"verify", "--stack", stackName, "-o", "json"}
+	args := []string{"verify", "-o", "json"}
 	if len(b.only) > 0 {
 		args = append(args, "--only", strings.Join(b.only, ","))
 	}
@@ -99,14 +99,14 @@ func (b breakage) wantReported(t *testing.T, p project) {
 			t.Logf("%s; verify said last:\n%s", strings.Join(wrong, "; "), output)
 		}
 	}()
-	eventually(t, "verify names what is broken", func() bool {
+	eventually(t, "ops verify reports the fault", func() bool {
 		began := time.Now()
 		r, err := p.ops(t.Context(), args...)
 		if took := time.Since(began); took > verifyBound {
-			t.Errorf("verify took %s, want at most %s", took, verifyBound)
+			t.Errorf("ops verify: got a duration of %s, want at most %s", took, verifyBound)
 		}
 		if err != nil || r.code != 10 && r.code != 0 {
-			t.Fatalf("verify: %v, exit code %d\n%s", err, r.code, r.all())
+			t.Fatalf("ops verify: got error %v and exit code %d, want 0 or 10\n%s", err, r.code, r.all())
 		}
 		output = r.stdout
 		var got report
@@ -160,7 +160,7 @@ func (p project) staysHealthy(t *testing.T, runs int) {
 	began := time.Now().Unix()
 	for i := range runs {
 		began := time.Now()
-		r := p.mustOps(t, 0, "verify", "--stack", stackName, "-o", "wide", "--slow", busyHost)
+		r := p.mustOps(t, 0, "verify", "-o", "wide", "--slow", busyHost)
 		t.Logf("run %d of %d: healthy in %s", i+1, runs, time.Since(began).Round(time.Millisecond))
 		if i == 0 {
 			// Each run must clean up everything except its topic.
@@ -173,7 +173,7 @@ func (p project) staysHealthy(t *testing.T, runs int) {
 		// Ignore groups from earlier tests, which may have paused a broker during a commit. verify keeps such
 		// groups for ten minutes.
 		if at, err := strconv.ParseInt(run[1], 10, 64); err != nil || at >= began {
-			t.Errorf("a run that began at %s left a group:\n%s", run[1], groups)
+			t.Errorf("got a consumer group of the run that started at %s, want it deleted:\n%s", run[1], groups)
 		}
 	}
 }
@@ -203,7 +203,7 @@ func commitOffset(t *testing.T, group string) {
 
 func testVerify_ExitWhenHealthyAndWatch(t *testing.T) {
 	p := cluster(t)
-	verify := []string{"verify", "--stack", stackName, "--only", "machines", "--interval", "1s"}
+	verify := []string{"verify", "--only", "machines", "--interval", "1s"}
 	undo(t, machine("weir-3"), "systemctl enable "+kafkaUnit)
 	on(t, machine("weir-3"), "systemctl disable "+kafkaUnit)
 	r := p.mustOps(t, 10, append(verify, "--exit-when-healthy", "--timeout", "8s")...)

@@ -30,12 +30,12 @@ const finalized = "raised a feature level (irreversible): metadata.version"
 // versioned is a cluster whose Kafka version changes.
 type versioned struct {
 	kraft
-	stack, network string
+	network string
 }
 
 func newVersioned(t *testing.T, name, network string, brokers int) versioned {
 	t.Helper()
-	v := versioned{kraft: kraft{project: newTestProject(t)}, stack: stackName + "-" + name, network: network}
+	v := versioned{kraft: kraft{project: newProject(t, stackName+"-"+name)}, network: network}
 	for i := range brokers {
 		v.machines = append(v.machines, testenv.Machine{Stack: v.stack, Name: fmt.Sprintf("v%d", i+1), Address: fmt.Sprintf("%s.%d", network, 11+i)})
 		v.brokers = append(v.brokers, v.machines[i].Address+":9092")
@@ -93,7 +93,7 @@ func TestVersions_UpgradeUnderLoad_Soak(t *testing.T) {
 	leader := v.leader(t, v.stack)
 	wantAll(t, v.install(t, "4.4.0"), "metadata.version 27 of 33", "downgrade by setting kafka.version to 4.1.2, 4.2.2 or 4.3.2.")
 	if order := v.startOrder(t); order[2] != leader {
-		t.Errorf("the brokers restarted in the order %v, want the quorum leader, %s, last", order, leader)
+		t.Errorf("got the restart order %v, want the quorum leader, %s, last", order, leader)
 	}
 	l.finish(t)
 
@@ -105,10 +105,10 @@ func TestVersions_UpgradeUnderLoad_Soak(t *testing.T) {
 
 	l = startLoad(t, "finalize", v.brokers)
 	wantAll(t, v.run(t, "4.4.0", 0, "up", "--yes-finalize", "--no-verify"), "metadata.version 27 of 33", "an upgrade is never finalized in the run that installs it")
-	before := v.processes(t)
+	before := v.mainPIDs(t, kafkaUnit)
 	out = v.run(t, "4.4.0, raiseLevels: true", 0, "up", "--yes") // the way to finalize in a Pulumi program
 	wantAll(t, out, finalized)
-	v.wantFinalized(t, v.stack, result{stderr: out})
+	v.wantFinalized(t, result{stderr: out})
 	v.wantFeatureTable(t, "4.4.0")
 	wantAll(t, v.run(t, "4.1.1", 1, "up", "--yes"), "metadata.version: level 33 is finalized, but Kafka 4.1.1 supports at most 27")
 	wantAll(t, v.run(t, "4.4.99", 1, "up", "--yes"), "cannot resolve kafka 4.4.99")
@@ -116,8 +116,8 @@ func TestVersions_UpgradeUnderLoad_Soak(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantAll(t, v.run(t, "4.4.98", 1, "up", "--yes"), "locks/kafka-4.4.98.yaml is damaged")
-	if after := v.processes(t); !slices.Equal(after, before) {
-		t.Errorf("finalizing, or a refusal, restarted brokers: processes %v, were %v", after, before)
+	if after := v.mainPIDs(t, kafkaUnit); !slices.Equal(after, before) {
+		t.Errorf("after finalizing and the refusals: got PIDs %v, want %v", after, before)
 	}
 	l.finish(t)
 }
@@ -142,7 +142,7 @@ func TestVersions_SecuredNode_Soak(t *testing.T) {
 			}
 			wantAll(t, v.run(t, version, 0, "verify", "--timeout", "90s"), "Kafka "+name)
 			if missing := on(t, v.machines[0], missingToolsScript); missing != "" {
-				t.Errorf("these scripts name a class that Kafka %s does not have:\n%s", name, missing)
+				t.Errorf("Kafka %s: got scripts that name a missing class, want none:\n%s", name, missing)
 			}
 		})
 	}
@@ -178,6 +178,6 @@ func (k kraft) leader(t *testing.T, stack string) string {
 	if id := status.Kafka.Controller; id >= 0 && id < len(k.machines) {
 		return k.machines[id].Name
 	}
-	t.Fatalf("the controllers' leader is %d, want one of three", status.Kafka.Controller)
+	t.Fatalf("got quorum leader %d, want one of the three nodes", status.Kafka.Controller)
 	return ""
 }
