@@ -196,7 +196,11 @@ func (d *day) tryExtremeValue() {
 		return
 	}
 	d.t.Logf("    %s was accepted", s.line) // no check runs with the value, because it may reject every write
-	d.perform(step{line: command + " --unset " + name + " --yes", routine: true})
+	undo := command + " --unset " + name + " --yes"
+	if d.declared.strict { // the default may expire records that the value kept, as with log.roll.ms
+		undo += " --yes-delete-data"
+	}
+	d.perform(step{line: undo, routine: true})
 }
 
 // position returns an offset that is within the log of every partition of a topic, and stays there.

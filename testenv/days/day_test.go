@@ -181,6 +181,9 @@ func (d *day) checkFacts(s step, r result, update *stackUpdate) {
 		if k := key("broker", d.stopped, perBrokerSetting); d.stopped != 0 { // only that broker reports it
 			d.observed.facts.set(allowed[0][k], k)
 		}
+		if r.code != 0 {
+			return d.observed.facts.differences(append(allowed, d.observed.facts.partlyApplied(d.facts, after))...), nil
+		}
 		return d.observed.facts.differences(allowed...), nil
 	})
 	if len(problems) > 0 {

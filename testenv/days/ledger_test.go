@@ -99,6 +99,27 @@ func (f facts) differences(allowed ...facts) (all []string) {
 	return all
 }
 
+// partlyApplied returns the outcome of an update that stopped between two brokers. That is after, but with the observed
+// fileSetting, provided that each broker has a value from before or after.
+func (f facts) partlyApplied(before, after facts) facts {
+	k := key("broker", "file", fileSetting)
+	known := append(brokerValues(before[k]), brokerValues(after[k])...)
+	outcome := maps.Clone(after)
+	if !slices.ContainsFunc(brokerValues(f[k]), func(value string) bool { return !slices.Contains(known, value) }) {
+		outcome[k] = f[k]
+	}
+	return outcome
+}
+
+// brokerValues returns the values in a result of [agreed].
+func brokerValues(fact string) (values []string) {
+	for part := range strings.SplitSeq(fact, ", ") {
+		value, _, _ := strings.Cut(part, " on broker ")
+		values = append(values, value)
+	}
+	return values
+}
+
 // recordAge is the age of every record's timestamp. It is within Kafka's default retention, and a short one takes effect immediately.
 const recordAge = 48 * time.Hour
 
@@ -201,5 +222,15 @@ func TestDifferences_AcceptAnyAllowedOutcome(t *testing.T) {
 	want := []string{"group/g/a/0 is unset, want 7", "topic/a/config/retention.ms is 1, want unset"}
 	if got := observed.differences(after, before); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestPartlyApplied_AcceptsOnlyOldAndNewValues(t *testing.T) {
+	k := key("broker", "file", fileSetting)
+	for second, want := range map[string]int{"1000": 0, "2000": 0, "3000": 1, "": 1} {
+		observed := facts{k: agreed("broker", map[int32]string{1: "2000", 2: second})}
+		if got := observed.differences(observed.partlyApplied(facts{k: "1000"}, facts{k: "2000"})); len(got) != want {
+			t.Errorf("%s: got the differences %q, want %d", observed[k], got, want)
+		}
 	}
 }
