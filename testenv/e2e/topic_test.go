@@ -41,7 +41,14 @@ func testTopic_CreateUpdateAndDelete(t *testing.T) {
 	up(0, "")
 	wantAll(t, described("scratch", t), "PartitionCount: 4") // an undeclared topic is kept
 
-	up(0, "{name: scratch, partitions: 4, replicationFactor: 2, config: {retention.ms: 600000}, deleteData: true}")
+	const deletable = "{name: scratch, partitions: 4, replicationFactor: 2, config: {retention.ms: 600000}, deleteData: true}"
+	wantAll(t, up(0, deletable).all(), "topic scratch already exists")
+	wantAll(t, up(0, "").all(), "this stack adopted it")
+	wantAll(t, described("scratch", t), "PartitionCount: 4") // an adopted topic is kept, despite deleteData
+
+	// Changing deleteData from false to true makes the stack the topic's owner.
+	up(0, strings.Replace(deletable, "true", "false", 1))
+	up(0, deletable)
 	up(0, "")
 	eventually(t, "the topic is gone", func() bool { return !strings.Contains(listed(t), "scratch") })
 }
