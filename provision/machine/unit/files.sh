@@ -13,8 +13,12 @@ printf 'user\t%s\n' "${user:-root}"
 
 as_user() { if [ "$(id -u)" = "$uid" ]; then "$@"; else setpriv --reuid="$uid" --regid="$gid" --init-groups -- "$@"; fi; }
 
-# accessible TEST PATH tests the access from the parent directory, which only the unit may be able to reach.
-accessible() { (cd "${2%/*}/" && as_user test "$1" "./${2##*/}"); }
+# accessible TEST PATH tests the access from the parent directory, which only the unit may be able to reach. The unit mounts the
+# directories that it uses in a home, so the permissions of their parents do not apply.
+accessible() (
+  case $2 in /home/* | /root/* | /run/user/*) if [ -d "$2" ]; then set -- "$1" "$2/."; fi ;; esac
+  cd "${2%/*}/" && as_user test "$1" "./${2##*/}"
+)
 
 # needs TEST PATH [text] reports a path that the service cannot use.
 needs() {
