@@ -25,7 +25,8 @@ func TestPulumiUp_WorksInNewClone_Soak(t *testing.T) {
 		t.Helper()
 		cmd := exec.CommandContext(ctx, "sh", "-ec", script, "sh", clone)
 		cmd.Dir = dir
-		cmd.Env = append(os.Environ(), "MAKEFLAGS=", "WEIR_PULUMI_DOWNLOAD=off", "PULUMI_HOME="+home, "PULUMI_SKIP_CONFIRMATIONS=true", "PULUMI_SKIP_UPDATE_CHECK=true")
+		// A nested make prints its directory, which the shell would then evaluate.
+		cmd.Env = append(os.Environ(), "MAKEFLAGS=", "MAKELEVEL=", "WEIR_PULUMI_DOWNLOAD=off", "PULUMI_HOME="+home, "PULUMI_SKIP_CONFIRMATIONS=true", "PULUMI_SKIP_UPDATE_CHECK=true")
 		out, err := cmd.CombinedOutput()
 		if err != nil {
 			t.Fatalf("%s: %v\n%s", script, err, out)
