@@ -109,8 +109,8 @@ func (p project) shell(t *testing.T, code int, line string) result {
 	return mustExit(t, code, line, func(ctx context.Context) *exec.Cmd { return p.shellCommand(ctx, t, line) })
 }
 
-// shellCommand returns an unstarted command line. The environment starts out with another project's passphrase, as it does for
-// a user who has several projects.
+// shellCommand returns an unstarted command line. The environment initially holds another project's passphrase, which
+// `ops stack env` must replace.
 func (p project) shellCommand(ctx context.Context, t *testing.T, line string) *exec.Cmd {
 	t.Helper()
 	dir, err := languageHost()
