@@ -38,7 +38,7 @@ func TestComponent_YAMLExample_Soak(t *testing.T) {
 	}
 	ops := func(t *testing.T, code int, args ...string) string {
 		t.Helper()
-		return s.mustOps(t, code, append(args, "--stack", stack)...).all()
+		return s.mustOps(t, code, args...).all()
 	}
 	step(t, "first preview and up", func(t *testing.T) {
 		s.shell(t, 0, "pulumi stack init "+stack)
@@ -112,7 +112,7 @@ func TestComponent_ReplacesQuorumMember_Soak(t *testing.T) {
 			s.save(t, "Pulumi.yaml", rewritten(t, program, "vm3", "vm5", "172.30.133.13", "172.30.133.15"))
 			wantAll(t, s.shell(t, 0, "pulumi up --yes").stdout, "removing "+c.stopped+" from the replaced machine", "removing job-producer from the replaced machine")
 			l.finish(t)
-			wantAll(t, s.mustOps(t, 0, "status", "--stack", stack).stdout, "172.30.133.15")
+			wantAll(t, s.mustOps(t, 0, "status").stdout, "172.30.133.15")
 		})
 	}
 }

@@ -23,9 +23,9 @@ func TestManual_GoExampleRuns_Soak(t *testing.T) {
 	s.shell(t, 0, "go mod init ours && go mod edit -require weir@v0.0.0 -replace weir="+repositoryOf(t)+" && go mod tidy")
 	s.shell(t, 0, "pulumi stack init "+stack)
 	wantAll(t, s.shell(t, 0, "pulumi up --yes").stdout, "team", "orders")
-	wantAll(t, s.mustOps(t, 0, "status", "--stack", stack).stdout, "k-1")
+	wantAll(t, s.mustOps(t, 0, "status").stdout, "k-1")
 	for _, command := range []string{"preview", "up", "down"} {
-		refused := s.mustOps(t, 1, command, "--stack", stack)
+		refused := s.mustOps(t, 1, command)
 		wantAll(t, refused.stderr, "items from another Pulumi program", "output team", "no changes were made")
 	}
 	wantRepairable(t, s)
@@ -66,8 +66,8 @@ func TestManual_YAMLExampleRuns_Soak(t *testing.T) {
 	s.shell(t, 0, "pulumi stack init "+stack)
 	s.shell(t, 0, "pulumi up --yes")
 	wantAll(t, on(t, testenv.Machine{Stack: stack, Name: "one"}, "cat /etc/weir/kafka/server.properties"), "log.retention.hours=24")
-	wantAll(t, s.mustOps(t, 0, "status", "--stack", stack).stdout, "4.4.0")
-	wantAll(t, s.mustOps(t, 0, "verify", "--exit-when-healthy", "--stack", stack).stdout, "is healthy")
+	wantAll(t, s.mustOps(t, 0, "status").stdout, "4.4.0")
+	wantAll(t, s.mustOps(t, 0, "verify", "--exit-when-healthy").stdout, "is healthy")
 	s.shell(t, 0, "pulumi up --yes --expect-no-changes")
 	s.shell(t, 0, "pulumi destroy --yes")
 }

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-
-	"weir/testenv"
 )
 
 // migrateStack is the stack of a cluster that migrates from ZooKeeper to KRaft.
@@ -35,18 +33,10 @@ type migratingCluster struct {
 // newMigratingCluster brings up the cluster in ZooKeeper mode. Its machines are removed when the test ends.
 func newMigratingCluster(t *testing.T) migratingCluster {
 	t.Helper()
-	m := migratingCluster{project: newTestProject(t)}
+	m := migratingCluster{project: newProject(t, migrateStack).withContainers(t, "migrate-", 3)}
 	for i := range 3 {
 		m.brokers = append(m.brokers, fmt.Sprintf("172.30.101.%d:9092", 11+i))
 	}
-	if _, err := testenv.Sweep(t.Context(), migrateStack); err != nil { // clean up after a killed run
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if _, err := testenv.Sweep(cleanupContext(t), migrateStack); err != nil {
-			t.Error(err)
-		}
-	})
 	m.declare(t, "zookeeper")
 	m.up(t, "--no-verify")
 	return m
@@ -63,35 +53,33 @@ func (m migratingCluster) config(mode string) string {
 // declare writes the stack file for the given mode.
 func (m migratingCluster) declare(t *testing.T, mode string) {
 	t.Helper()
-	if err := m.write(migrateStack, m.config(mode)); err != nil {
-		t.Fatal(err)
-	}
+	m.setFile(t, m.config(mode))
 }
 
 // up runs `ops up` and returns its output.
 func (m migratingCluster) up(t *testing.T, args ...string) string {
 	t.Helper()
-	return m.mustOps(t, 0, append([]string{"up", "--stack", migrateStack}, args...)...).all()
+	return m.mustOps(t, 0, append([]string{"up"}, args...)...).all()
 }
 
 // migrate migrates the cluster to KRaft, up to the last step that can be rolled back.
 func (m migratingCluster) migrate(t *testing.T) {
 	t.Helper()
 	m.declare(t, "kraft")
-	wantAll(t, m.mustOps(t, 0, "preview", "--stack", migrateStack).stdout, "start a KRaft controller on each broker's machine", "to migrate the metadata", "you can roll back")
+	wantAll(t, m.mustOps(t, 0, "preview").stdout, "start a KRaft controller on each broker's machine", "to migrate the metadata", "you can roll back")
 	wantAll(t, m.up(t, "--yes"), "cluster "+migrateStack+" is healthy", "can stay unfinalized indefinitely")
-	m.forStack(migrateStack).wantReceipt(t)
+	m.wantReceipt(t)
 	m.wantNoChanges(t)
-	wantAll(t, m.mustOps(t, 0, "migrate", "--stack", migrateStack).stdout, "KRaft, dual-write mode (rollback possible)")
+	wantAll(t, m.mustOps(t, 0, "migrate").stdout, "KRaft, dual-write mode (rollback possible)")
 }
 
 // wantFinalized checks that the migration is complete, and that ZooKeeper and the temporary controllers are gone.
 func (m migratingCluster) wantFinalized(t *testing.T) {
 	t.Helper()
 	m.wantNoChanges(t)
-	wantAll(t, m.mustOps(t, 0, "migrate", "--stack", migrateStack).stdout, "  KRaft\n", "nothing to migrate")
-	for _, name := range []string{"migrate-1", "migrate-2", "migrate-3"} {
-		on(t, testenv.Machine{Stack: migrateStack, Name: name}, "for unit in weir-zookeeper weir-kafka-controller; do ! systemctl cat $unit.service 2>/dev/null || exit 1; done; ! test -e /var/lib/weir/kafka-controller")
+	wantAll(t, m.mustOps(t, 0, "migrate").stdout, "  KRaft\n", "nothing to migrate")
+	for _, machine := range m.machines {
+		on(t, machine, "for unit in weir-zookeeper weir-kafka-controller; do ! systemctl cat $unit.service 2>/dev/null || exit 1; done; ! test -e /var/lib/weir/kafka-controller")
 	}
 }
 
@@ -99,5 +87,5 @@ func (m migratingCluster) wantFinalized(t *testing.T) {
 func (m migratingCluster) wantNoChanges(t *testing.T) {
 	t.Helper()
 	wantAll(t, m.up(t, "--no-verify"), "no changes, checked in")
-	m.mustOps(t, 0, "drift", "--stack", migrateStack)
+	m.mustOps(t, 0, "drift")
 }
