@@ -46,6 +46,7 @@ func TestComponent_YAMLExample_Soak(t *testing.T) {
 		wantAll(t, up, "15 to create", "15 created", "kafka-3: pinned the unverified host key ssh-ed25519 SHA256:")
 		wantNone(t, up, "weir.invalid")
 		wantAll(t, ops(t, 0, "verify", "--exit-when-healthy"), "is healthy")
+		wantAll(t, ops(t, 2, "topic", "alter", "orders", "--partitions", "30", "--yes"), "edit the program and run", "pulumi up")
 		s.shell(t, 0, "pulumi up --yes --skip-preview --expect-no-changes")
 		wantAll(t, s.shell(t, pulumiFailed, "pulumi destroy --preview-only").all(), "protected")
 		s.shell(t, 0, "pulumi state unprotect --all --yes")
