@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -123,6 +124,32 @@ func manualScript(t *testing.T, heading string) string {
 		t.Fatalf("got no commands under %q (%v), want a shell block", heading, err)
 	}
 	return string(block[1])
+}
+
+func TestDamage_DuringUpdate_Soak(t *testing.T) {
+	c := startDefaultStack(t)
+	c.editCluster(t, func(_, kafka section) {
+		kafka["heap"], kafka["afterRestart"] = "321m", "touch paused; until [ -e resume ]; do sleep 1; done"
+	})
+	done := make(chan result, 1)
+	go func() {
+		r, _ := c.ops(t.Context(), "up", "--yes", "--no-verify") // an error leaves no refusal in the output
+		done <- r
+	}()
+	eventuallyWithin(t, 5*time.Minute, "the first broker has restarted", func() bool {
+		_, err := os.Stat(filepath.Join(c.dir, "paused"))
+		return err == nil
+	})
+	on(t, c.machine(1), "cd "+kafkaData+"/ledger-0 && rm $(ls *.log | sed -n 2p)")
+	want := c.mainPIDs(t, "weir-kafka")
+	c.save(t, "resume", "")
+	wantAll(t, (<-done).all(), "machine node-1: "+kafkaData+"/ledger-0/", "move the damaged replicas")
+	if got := c.mainPIDs(t, "weir-kafka"); !slices.Equal(got, want) {
+		t.Fatalf("got the broker PIDs %v, want %v", got, want)
+	}
+	on(t, c.machine(1), "systemctl stop weir-kafka && mv "+kafkaData+"/ledger-0 /var/tmp")
+	c.mustOps(t, 0, "up", "--yes", "--no-verify")
+	c.rollAll(t)
 }
 
 func TestDamage_Ensemble_Soak(t *testing.T) {

@@ -176,6 +176,7 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 			return err
 		}
 		defer brokers.Close()
+		brokers.Replicas.Disks, brokers.Replicas.CanRebuild = brokers.Disks, true
 	}
 	unfinished := a.Unfinished(ctx, s)
 	// The plan shows which rolling restart is resumed.

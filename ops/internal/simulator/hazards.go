@@ -86,6 +86,7 @@ var hazards = map[string]func(*session, int){
 	"other-node":        onMachine((*model.World).MountOtherNode),
 	"age":               onMachine((*model.World).Age),
 	"other-ensemble":    onMachine((*model.World).MountOtherEnsemble),
+	"move-replicas":     onMachine((*model.World).MoveReplicas),
 	"damage-member":     onMachine((*model.World).DamageMember),
 	"diverge":           onMachine((*model.World).DivergeMember),
 	"delete-znode":      func(s *session, _ int) { s.world.DeleteTopicZnode("orders") },

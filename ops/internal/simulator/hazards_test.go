@@ -99,8 +99,12 @@ var hazardous = map[string]string{
 	// Damage in ZooKeeper mode. The member on m3 leads.
 	"a deleted segment blocks an update":            "zookeeper:1 deleted-segment:m3 heap up refused=0.log_is_missing pulumi-up refused=0.log_is_missing" + rebuildGaps + " up succeeds",
 	"a deleted segment blocks a KRaft update":       "plain:1 deleted-segment:m3 heap up refused=0.log_is_missing",
-	"a deleted segment blocks a resumed update":     "zookeeper:1 heap restart>kill up wait deleted-segment:m3 up fails=systemctl_stop avoids=restart stop:m3 wait up succeeds",
+	"a deleted segment blocks a resumed update":     "zookeeper:1 heap restart>kill up wait deleted-segment:m3 up fails=systemctl_stop avoids=restart stop:m3 wait move-replicas:m3 up succeeds",
 	"a deleted segment also blocks another broker":  "zookeeper:1 deleted-segment:m3 ops_roll_--yes_--only=m1 refused=0.log_is_missing" + rebuildGaps + " roll succeeds",
+	"an update stops when a segment is deleted":     "zookeeper:1 heap m2:_restart>deleted-segment:m1 up fails=systemctl_stop avoids=m[13]:_restart stop:m1 wait move-replicas:m1 up succeeds",
+	"a KRaft update stops for a deleted segment":    "plain:1 heap restart>deleted-segment:m1 up fails=0.log_is_missing",
+	"a roll stops when a segment is deleted":        "zookeeper:1 restart>deleted-segment:m3 ops_roll_--yes fails=0.log_is_missing avoids=m3:_restart" + rebuildGaps + " roll succeeds",
+	"a damaged last copy keeps its broker running":  "single:1 deleted-segment:m1 heap up refused=0.log_is_missing pulumi-up refused=0.log_is_missing",
 	"no member restarts while one is damaged":       "zookeeper:1 damage-member:m1 ops_roll_--yes_--zookeeper refused=m1.*checksum ops-repair succeeds ops_roll_--yes_--zookeeper succeeds",
 	"a roll stops when a member is damaged":         "zookeeper:1 restart>damage-member:m3 ops_roll_--yes_--zookeeper fails=m3.*checksum avoids=m[23]:_restart",
 	"no broker restarts while the members differ":   "zookeeper:1 diverge:m1 heap up fails=differs avoids=restart ops-repair up succeeds",

@@ -64,6 +64,17 @@ func (w *World) Damage(name string, d Defect) {
 	w.alter(name, "has the defect "+string(d), func(m *machine) { m.defect = d })
 }
 
+// MoveReplicas moves the replicas of a stopped broker out of its log directories, which ends a [DeletedSegment].
+func (w *World) MoveReplicas(name string) {
+	w.alter(name, "has no replicas on its disks", func(m *machine) {
+		m.defect = ""
+		for _, d := range m.dirs {
+			d.starts = nil
+			clear(d.logs)
+		}
+	})
+}
+
 // Reinstall reinstalls a machine's operating system, and keeps its data disks.
 func (w *World) Reinstall(name string) {
 	w.alter(name, "is reinstalled with its data", func(m *machine) {

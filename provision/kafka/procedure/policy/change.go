@@ -118,6 +118,7 @@ func (c Change) guard(ctx context.Context, roll restartgate.Roll, choose func(co
 		g.Expiries = c.expiries(ctx, roll)
 	}
 	roll.MayReconfigure = c.expiryGate(roll)
+	roll.Replicas.Disks = c.keptDisks(roll.Disks)
 	if kafka.VersionOrDefault(spec.Version).Features.Has(kafka.AdminProtocol) {
 		roll.RelaxTopics = func(ctx context.Context) { c.relaxTopics(ctx, roll.Admin) }
 	}
@@ -133,7 +134,7 @@ func (c Change) guard(ctx context.Context, roll restartgate.Roll, choose func(co
 	if err := checkReplacedInPlace(ctx, g.Guard, change); err != nil {
 		return Guarded{}, err
 	}
-	g.Guard = c.requireIntactReplicas(WithRoles(g.Guard, change), roll.Disks)
+	g.Guard = c.requireIntactReplicas(WithRoles(g.Guard, change), roll.Replicas)
 	return g, nil
 }
 

@@ -70,6 +70,7 @@ func (r Roll) CanStop(ctx context.Context, machine string) error {
 	if err := r.CheckZooKeeper(ctx, machine); err != nil {
 		return err
 	}
+	damage := r.findDamage(ctx)
 	v, err := r.Admin.View(ctx)
 	if err != nil {
 		return err
@@ -92,10 +93,13 @@ func (r Roll) CanStop(ctx context.Context, machine string) error {
 	if err := r.checkStaticAllowed(ctx, v, machine); err != nil {
 		return err
 	}
-	if _, err := r.checkConversion(ctx, v); err != nil || !r.Declares(machine) {
+	if _, err := r.checkConversion(ctx, v); err != nil {
 		return err
 	}
-	return r.losses().MayRestart(ctx, machine)
+	if r.Declares(machine) {
+		err = r.losses().MayRestart(ctx, machine)
+	}
+	return cmp.Or(err, checkDamage(v, damage, id))
 }
 
 // checkVote calls [Roll.CanStopController] for a broker. A node votes even while its broker is fenced. It then does not wait for

@@ -52,6 +52,8 @@ type Roll struct {
 	// Disks holds the log directories of all brokers, including departing ones, by machine. A broker without an
 	// entry is assumed to have its data.
 	Disks map[string]storage.Disk
+	// Replicas is checked before each broker stops.
+	Replicas ReplicaCheck
 	// OtherNodes holds the directories of further nodes that may be voters, by ID, as during a role change.
 	OtherNodes map[int32]storage.Disk
 	// Peers holds the connections that are tested before a node stops.

@@ -1,0 +1,62 @@
+package restartgate
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/cenkalti/backoff/v5"
+
+	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/data/storage"
+	"weir/provision/message/hint"
+	"weir/provision/remote/parallel"
+)
+
+// ReplicaCheck finds the damaged replicas that block a restart. A broker with such a replica halts at the next change of the
+// partition's leader epoch. If it is also the ZooKeeper controller, it can return as the leader, and the followers then truncate
+// their logs. Its own restart closes the deleted segments, which may be the last copy, and hides the gap that they leave.
+// The zero value finds nothing, which suits the procedures that rebuild replicas.
+type ReplicaCheck struct {
+	// Disks holds the log directories to inspect, by machine.
+	Disks map[string]storage.Disk
+	// CanRebuild is true if ops repair can rebuild a replica before the change has finished.
+	CanRebuild bool
+}
+
+// Machine returns an error if the machine has a damaged replica. The other gates deal with an unreachable machine.
+func (c ReplicaCheck) Machine(ctx context.Context, name string) error {
+	found, _ := c.Disks[name].Damage(ctx)
+	if found = found.With(storage.DamagedFile.NeedsRebuild); len(found) == 0 {
+		return nil
+	}
+	err := fmt.Errorf("machine %s: %s", name, found)
+	if c.CanRebuild {
+		return hint.Wrap(err, "before any broker restarts, rebuild the replica with "+hint.DirectRepair+" (%s)", storage.DamageManual)
+	}
+	return hint.Wrap(err, "if the partition has an intact replica elsewhere, stop this broker with `ops exec %s --root -- systemctl stop %s`, "+
+		"wait for new leaders, move the damaged replicas out of its log directory, and repeat this command (%s)", name, kafka.Unit, storage.DamageManual)
+}
+
+// findDamage returns the result of the replica check for each declared broker, by ID.
+func (r Roll) findDamage(ctx context.Context) map[int32]error {
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(r.Replicas.Disks)), func(name string) bool { return !r.Declares(name) })
+	damage := map[int32]error{}
+	for i, err := range parallel.Map(names, func(name string) error { return r.Replicas.Machine(ctx, name) }) {
+		damage[r.Brokers[names[i]]] = err
+	}
+	return damage
+}
+
+// checkDamage returns a permanent error if a registered broker has a damaged replica. An unregistered broker may still stop,
+// because that moves no leadership.
+func checkDamage(v cluster.View, damage map[int32]error, stopping int32) error {
+	for _, id := range slices.Sorted(maps.Keys(damage)) {
+		if damage[id] != nil && v.Registered(id) && v.Registered(stopping) {
+			return backoff.Permanent(damage[id])
+		}
+	}
+	return nil
+}
