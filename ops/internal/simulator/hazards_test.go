@@ -104,7 +104,7 @@ var hazardous = map[string]string{
 	"an update stops when a segment is deleted":     "zookeeper:1 heap m2:_restart>deleted-segment:m1 up fails=systemctl_stop avoids=m[13]:_restart stop:m1 wait move-replicas:m1 up succeeds",
 	"a KRaft update stops for a deleted segment":    "plain:1 heap restart>deleted-segment:m1 up fails=0.log_is_missing",
 	"a roll stops when a segment is deleted":        "zookeeper:1 restart>deleted-segment:m3 ops_roll_--yes fails=0.log_is_missing avoids=m3:_restart" + rebuildGaps + " roll succeeds",
-	"a damaged last copy keeps its broker running":  "single:1 deleted-segment:m1 heap up refused=0.log_is_missing pulumi-up refused=0.log_is_missing",
+	"a damaged last copy keeps its broker running":  "single:1 deleted-segment:m1 heap up refused=keep_this_broker_running pulumi-up refused=keep_this_broker_running",
 	"no member restarts while one is damaged":       "zookeeper:1 damage-member:m1 ops_roll_--yes_--zookeeper refused=m1.*checksum ops-repair succeeds ops_roll_--yes_--zookeeper succeeds",
 	"a roll stops when a member is damaged":         "zookeeper:1 restart>damage-member:m3 ops_roll_--yes_--zookeeper fails=m3.*checksum avoids=m[23]:_restart",
 	"no broker restarts while the members differ":   "zookeeper:1 diverge:m1 heap up fails=differs avoids=restart ops-repair up succeeds",

@@ -134,7 +134,7 @@ func (c Change) guard(ctx context.Context, roll restartgate.Roll, choose func(co
 	if err := checkReplacedInPlace(ctx, g.Guard, change); err != nil {
 		return Guarded{}, err
 	}
-	g.Guard = c.requireIntactReplicas(WithRoles(g.Guard, change), roll.Replicas)
+	g.Guard = c.requireIntactReplicas(WithRoles(g.Guard, change), roll)
 	return g, nil
 }
 

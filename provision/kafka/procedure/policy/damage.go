@@ -16,7 +16,7 @@ import (
 // stop would refuse too, but would leave an unfinished update, which blocks ops repair.
 type intactReplicas struct {
 	fleet.Guard
-	check restartgate.ReplicaCheck
+	roll restartgate.Roll
 }
 
 // keptDisks omits the disks that the change replaces.
@@ -29,20 +29,20 @@ func (c Change) keptDisks(disks map[string]storage.Disk) map[string]storage.Disk
 	return disks
 }
 
-func (c Change) requireIntactReplicas(g fleet.Guard, check restartgate.ReplicaCheck) fleet.Guard {
-	check.CanRebuild = !c.Repair && len(c.Previous) == 1
-	return intactReplicas{g, check}
+func (c Change) requireIntactReplicas(g fleet.Guard, roll restartgate.Roll) fleet.Guard {
+	roll.Replicas.CanRebuild = !c.Repair && len(c.Previous) == 1
+	return intactReplicas{g, roll}
 }
 
 func (g intactReplicas) MayStart(ctx context.Context, starts []rollout.Start) (later []string, err error) {
 	if later, err = g.Guard.MayStart(ctx, starts); err != nil {
 		return later, err
 	}
-	return later, parallel.Each(slices.Sorted(maps.Keys(g.check.Disks)), func(name string) error {
+	return later, parallel.Each(slices.Sorted(maps.Keys(g.roll.Replicas.Disks)), func(name string) error {
 		stopped := slices.ContainsFunc(starts, func(s rollout.Start) bool { return !s.Runs && s.Machine == name })
 		if stopped || !slices.ContainsFunc(starts, func(s rollout.Start) bool { return s.Runs }) {
 			return nil
 		}
-		return g.check.Machine(ctx, name)
+		return g.roll.CheckReplicas(ctx, name)
 	})
 }

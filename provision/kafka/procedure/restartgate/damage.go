@@ -15,7 +15,7 @@ import (
 	"weir/provision/remote/parallel"
 )
 
-// ReplicaCheck finds the damaged replicas that block a restart. A broker with such a replica halts at the next change of the
+// ReplicaCheck configures the check for damaged replicas. A broker with such a replica halts at the next change of the
 // partition's leader epoch. If it is also the ZooKeeper controller, it can return as the leader, and the followers then truncate
 // their logs. Its own restart closes the deleted segments, which may be the last copy, and hides the gap that they leave.
 // The zero value finds nothing, which suits the procedures that rebuild replicas.
@@ -26,25 +26,39 @@ type ReplicaCheck struct {
 	CanRebuild bool
 }
 
-// Machine returns an error if the machine has a damaged replica. The other gates deal with an unreachable machine.
-func (c ReplicaCheck) Machine(ctx context.Context, name string) error {
-	found, _ := c.Disks[name].Damage(ctx)
+// CheckReplicas returns an error if the machine has a damaged replica. The other gates deal with an unreachable machine.
+func (r Roll) CheckReplicas(ctx context.Context, name string) error {
+	found, _ := r.Replicas.Disks[name].Damage(ctx)
 	if found = found.With(storage.DamagedFile.NeedsRebuild); len(found) == 0 {
 		return nil
 	}
+	if last := r.lastCopies(ctx, name, found); len(last) > 0 {
+		return hint.Wrap(fmt.Errorf("machine %s: %s; partition %s has no other in-sync replica", name, last, last[0].Log()),
+			"keep this broker running, because a restart can lose records, and copy the topic elsewhere (%s)", storage.DamageManual)
+	}
 	err := fmt.Errorf("machine %s: %s", name, found)
-	if c.CanRebuild {
+	if r.Replicas.CanRebuild {
 		return hint.Wrap(err, "before any broker restarts, rebuild the replica with "+hint.DirectRepair+" (%s)", storage.DamageManual)
 	}
 	return hint.Wrap(err, "if the partition has an intact replica elsewhere, stop this broker with `ops exec %s --root -- systemctl stop %s`, "+
 		"wait for new leaders, move the damaged replicas out of its log directory, and repeat this command (%s)", name, kafka.Unit, storage.DamageManual)
 }
 
+// lastCopies returns the files of the partitions whose only in-sync replica is on the machine.
+func (r Roll) lastCopies(ctx context.Context, name string, found storage.Damage) storage.Damage {
+	v, _ := r.Admin.View(ctx) // the result only selects the hint
+	last := map[string]bool{}
+	for _, p := range v.Partitions {
+		last[p.String()] = slices.Equal(p.ISR, []int32{r.Brokers[name]})
+	}
+	return found.With(func(f storage.DamagedFile) bool { return last[f.Log()] })
+}
+
 // findDamage returns the result of the replica check for each declared broker, by ID.
 func (r Roll) findDamage(ctx context.Context) map[int32]error {
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(r.Replicas.Disks)), func(name string) bool { return !r.Declares(name) })
 	damage := map[int32]error{}
-	for i, err := range parallel.Map(names, func(name string) error { return r.Replicas.Machine(ctx, name) }) {
+	for i, err := range parallel.Map(names, func(name string) error { return r.CheckReplicas(ctx, name) }) {
 		damage[r.Brokers[names[i]]] = err
 	}
 	return damage
