@@ -147,7 +147,8 @@ func TestDamage_DuringUpdate_Soak(t *testing.T) {
 	if got := c.mainPIDs(t, "weir-kafka"); !slices.Equal(got, want) {
 		t.Fatalf("got the broker PIDs %v, want %v", got, want)
 	}
-	on(t, c.machine(1), "systemctl stop weir-kafka && mv "+kafkaData+"/ledger-0 /var/tmp")
+	on(t, c.machine(1), "systemctl stop weir-kafka && mv "+kafkaData+"/ledger-0 /var/tmp && systemctl start weir-kafka")
+	c.must(t, 0, "verify --exit-when-healthy --interval 1s --timeout 90s --only partitions")
 	c.mustOps(t, 0, "up", "--yes", "--no-verify")
 	c.rollAll(t)
 }

@@ -34,14 +34,15 @@ func (r Roll) CheckReplicas(ctx context.Context, name string) error {
 	}
 	if last := r.lastCopies(ctx, name, found); len(last) > 0 {
 		return hint.Wrap(fmt.Errorf("machine %s: %s; partition %s has no other in-sync replica", name, last, last[0].Log()),
-			"keep this broker running, because a restart can lose records, and copy the topic elsewhere (%s)", storage.DamageManual)
+			"keep the broker on %s running, because a restart can lose records, and copy the topic elsewhere (%s)", name, storage.DamageManual)
 	}
 	err := fmt.Errorf("machine %s: %s", name, found)
 	if r.Replicas.CanRebuild {
 		return hint.Wrap(err, "before any broker restarts, rebuild the replica with "+hint.DirectRepair+" (%s)", storage.DamageManual)
 	}
-	return hint.Wrap(err, "if the partition has an intact replica elsewhere, stop this broker with `ops exec %s --root -- systemctl stop %s`, "+
-		"wait for new leaders, move the damaged replicas out of its log directory, and repeat this command (%s)", name, kafka.Unit, storage.DamageManual)
+	return hint.Wrap(err, "if the partition has an intact replica elsewhere, stop the damaged broker with `ops exec %s --root -- systemctl stop %s`, "+
+		"wait for new leaders, move the damaged replicas out of its log directory, and start it again; "+
+		"repeat this command once it is back in the ISR (%s)", name, kafka.Unit, storage.DamageManual)
 }
 
 // lastCopies returns the files of the partitions whose only in-sync replica is on the machine.
