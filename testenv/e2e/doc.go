@@ -33,7 +33,7 @@
 // Use withBareMachines for machines that the stack reaches over SSH, and cluster(t) for the project of the shared cluster. A type
 // such as securedCluster embeds a project, and adds its stack file and its checks. Use step for the parts of a scenario that depend
 // on each other. A failure message has the form "got X, want Y". The fixture's methods are in project*_test.go, and the assertions in
-// assert_test.go. make prints the log of a failed scenario only. To see that of any scenario after `make fixtures`, run:
+// assert_test.go. make prints the log of a failed scenario only. To see any scenario's log after `make fixtures`, run:
 //
 //	go test ./testenv/e2e -v -run 'TestCluster/Up_RestoresDirectoryMode'
 //
