@@ -240,7 +240,10 @@ func startAgent(t *testing.T, key string) {
 		t.Fatalf("%v: install openssh-client, as `make setup` does", err)
 	}
 	t.Cleanup(func() { _ = agent.Process.Kill(); _ = agent.Wait() })
-	eventually(t, "the agent listens", func() bool { _, err := os.Stat(socket); return err == nil })
+	eventually(t, "the agent listens", func() bool {
+		conn, err := net.DialTimeout("unix", socket, time.Second) // the file exists before the agent listens
+		return err == nil && conn.Close() == nil
+	})
 	t.Setenv("SSH_AUTH_SOCK", socket)
 	command(t, "ssh-add", "-q", key)
 }
