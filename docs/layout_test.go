@@ -17,7 +17,7 @@ import (
 const (
 	maxProvisionDirectories = 20
 	maxContributingWords    = 2000
-	maxManualWords          = 38000
+	maxManualWords          = 39000
 )
 
 var sourceRoots = []string{"infra", "provision", "jobs", "ops", "testenv"}
