@@ -156,7 +156,7 @@ stress: setup ## repeat the unit tests that use goroutines or timers while four 
 
 # The latest release, and the packages that must stay source compatible with it. Programs import the EXPOSED packages
 # of provision to name the types in the public signatures, so those packages keep their paths and those types.
-RELEASED := 4008292d6723da4b595f30a442fe00b21bdb963d
+RELEASED := 100c3350d9c9c7d1df221d59109fe4a8b545a83d
 PUBLIC   := infra/weir infra/stack ops/testcluster testenv jobs/behavior jobs/popularity/snapshot
 EXPOSED  := hdfs inventory kafka kafka/access kafka/cluster monitoring preflight problem release remote spark zookeeper
 
