@@ -147,6 +147,8 @@ type KafkaArgs struct {
 	LogLevels map[string]string `pulumi:"logLevels,optional"`
 	// How long a broker may take to shut down before it is killed, in seconds. Defaults to 180.
 	ShutdownTimeoutSeconds *int `pulumi:"shutdownTimeoutSeconds,optional"`
+	// How long a broker that has lost the ends of its logs waits for other brokers to lead, in seconds, or -1 for no limit. Defaults to two minutes plus an estimate of the log recovery.
+	StartWaitSeconds *int `pulumi:"startWaitSeconds,optional"`
 	// The open file limit of each broker. Defaults to 100000, which is also the minimum.
 	OpenFiles *int `pulumi:"openFiles,optional"`
 	// How many brokers may restart at the same time, if they are in the same rack and share no partition. Defaults to 1.

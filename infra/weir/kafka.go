@@ -122,6 +122,8 @@ type Kafka struct {
 	Security KafkaSecurityPtrOutput `pulumi:"security"`
 	// How long a broker may take to shut down before it is killed, in seconds. Defaults to 180.
 	ShutdownTimeoutSeconds pulumi.IntPtrOutput `pulumi:"shutdownTimeoutSeconds"`
+	// How long a broker that has lost the ends of its logs waits for other brokers to lead, in seconds, or -1 for no limit. Defaults to two minutes plus an estimate of the log recovery.
+	StartWaitSeconds pulumi.IntPtrOutput `pulumi:"startWaitSeconds"`
 	// Adds TLS listeners for clients and for inter-broker traffic. If unset, TLS is disabled.
 	Tls KafkaTLSPtrOutput `pulumi:"tls"`
 	// The min.insync.replicas that each topic will have. Before the first restart, a higher topic-level value is lowered to it, so that the topic stays writable. Changing it causes no update.
@@ -291,6 +293,8 @@ type kafkaArgs struct {
 	Security *KafkaSecurity `pulumi:"security"`
 	// How long a broker may take to shut down before it is killed, in seconds. Defaults to 180.
 	ShutdownTimeoutSeconds *int `pulumi:"shutdownTimeoutSeconds"`
+	// How long a broker that has lost the ends of its logs waits for other brokers to lead, in seconds, or -1 for no limit. Defaults to two minutes plus an estimate of the log recovery.
+	StartWaitSeconds *int `pulumi:"startWaitSeconds"`
 	// Adds TLS listeners for clients and for inter-broker traffic. If unset, TLS is disabled.
 	Tls *KafkaTLS `pulumi:"tls"`
 	// The min.insync.replicas that each topic will have. Before the first restart, a higher topic-level value is lowered to it, so that the topic stays writable. Changing it causes no update.
@@ -403,6 +407,8 @@ type KafkaArgs struct {
 	Security KafkaSecurityPtrInput
 	// How long a broker may take to shut down before it is killed, in seconds. Defaults to 180.
 	ShutdownTimeoutSeconds pulumi.IntPtrInput
+	// How long a broker that has lost the ends of its logs waits for other brokers to lead, in seconds, or -1 for no limit. Defaults to two minutes plus an estimate of the log recovery.
+	StartWaitSeconds pulumi.IntPtrInput
 	// Adds TLS listeners for clients and for inter-broker traffic. If unset, TLS is disabled.
 	Tls KafkaTLSPtrInput
 	// The min.insync.replicas that each topic will have. Before the first restart, a higher topic-level value is lowered to it, so that the topic stays writable. Changing it causes no update.
@@ -715,6 +721,11 @@ func (o KafkaOutput) Security() KafkaSecurityPtrOutput {
 // How long a broker may take to shut down before it is killed, in seconds. Defaults to 180.
 func (o KafkaOutput) ShutdownTimeoutSeconds() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.IntPtrOutput { return v.ShutdownTimeoutSeconds }).(pulumi.IntPtrOutput)
+}
+
+// How long a broker that has lost the ends of its logs waits for other brokers to lead, in seconds, or -1 for no limit. Defaults to two minutes plus an estimate of the log recovery.
+func (o KafkaOutput) StartWaitSeconds() pulumi.IntPtrOutput {
+	return o.ApplyT(func(v *Kafka) pulumi.IntPtrOutput { return v.StartWaitSeconds }).(pulumi.IntPtrOutput)
 }
 
 // Adds TLS listeners for clients and for inter-broker traffic. If unset, TLS is disabled.

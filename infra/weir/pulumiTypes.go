@@ -2544,6 +2544,8 @@ type ClusterKafka struct {
 	Security *ClusterSecurity `pulumi:"security"`
 	// How long a broker may take to shut down. After that, it is killed, and has to recover its logs when it starts. Defaults to `180`.
 	ShutdownTimeoutSeconds *int `pulumi:"shutdownTimeoutSeconds"`
+	// How long a broker that has lost the ends of its logs waits for other brokers to lead, or `-1` for no limit. See [Power failures](docs/power-failures.md#the-bounded-wait). Defaults to two minutes plus an estimate of the log recovery.
+	StartWaitSeconds *int `pulumi:"startWaitSeconds"`
 	// Adds encrypted listeners for clients and for inter-broker traffic. Use `{}` for the default ports. If omitted, nothing is encrypted.
 	Tls *ClusterTLS `pulumi:"tls"`
 	// The system user that runs the brokers. A user that you name here is created if it does not exist, with the home directory /home/USER. Defaults to a dedicated user named `weir-kafka`.
@@ -2645,6 +2647,8 @@ type ClusterKafkaArgs struct {
 	Security ClusterSecurityPtrInput `pulumi:"security"`
 	// How long a broker may take to shut down. After that, it is killed, and has to recover its logs when it starts. Defaults to `180`.
 	ShutdownTimeoutSeconds pulumi.IntPtrInput `pulumi:"shutdownTimeoutSeconds"`
+	// How long a broker that has lost the ends of its logs waits for other brokers to lead, or `-1` for no limit. See [Power failures](docs/power-failures.md#the-bounded-wait). Defaults to two minutes plus an estimate of the log recovery.
+	StartWaitSeconds pulumi.IntPtrInput `pulumi:"startWaitSeconds"`
 	// Adds encrypted listeners for clients and for inter-broker traffic. Use `{}` for the default ports. If omitted, nothing is encrypted.
 	Tls ClusterTLSPtrInput `pulumi:"tls"`
 	// The system user that runs the brokers. A user that you name here is created if it does not exist, with the home directory /home/USER. Defaults to a dedicated user named `weir-kafka`.
@@ -2926,6 +2930,11 @@ func (o ClusterKafkaOutput) Security() ClusterSecurityPtrOutput {
 // How long a broker may take to shut down. After that, it is killed, and has to recover its logs when it starts. Defaults to `180`.
 func (o ClusterKafkaOutput) ShutdownTimeoutSeconds() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v ClusterKafka) *int { return v.ShutdownTimeoutSeconds }).(pulumi.IntPtrOutput)
+}
+
+// How long a broker that has lost the ends of its logs waits for other brokers to lead, or `-1` for no limit. See [Power failures](docs/power-failures.md#the-bounded-wait). Defaults to two minutes plus an estimate of the log recovery.
+func (o ClusterKafkaOutput) StartWaitSeconds() pulumi.IntPtrOutput {
+	return o.ApplyT(func(v ClusterKafka) *int { return v.StartWaitSeconds }).(pulumi.IntPtrOutput)
 }
 
 // Adds encrypted listeners for clients and for inter-broker traffic. Use `{}` for the default ports. If omitted, nothing is encrypted.
@@ -3359,6 +3368,16 @@ func (o ClusterKafkaPtrOutput) ShutdownTimeoutSeconds() pulumi.IntPtrOutput {
 			return nil
 		}
 		return v.ShutdownTimeoutSeconds
+	}).(pulumi.IntPtrOutput)
+}
+
+// How long a broker that has lost the ends of its logs waits for other brokers to lead, or `-1` for no limit. See [Power failures](docs/power-failures.md#the-bounded-wait). Defaults to two minutes plus an estimate of the log recovery.
+func (o ClusterKafkaPtrOutput) StartWaitSeconds() pulumi.IntPtrOutput {
+	return o.ApplyT(func(v *ClusterKafka) *int {
+		if v == nil {
+			return nil
+		}
+		return v.StartWaitSeconds
 	}).(pulumi.IntPtrOutput)
 }
 

@@ -30,6 +30,8 @@ type crashWatcher struct {
 	next    time.Time
 	// baseline holds the restart counts at the start of the wait, keyed by machine and unit.
 	baseline map[string]int
+	// waiting describes a service that its start check held back at the last inspection.
+	waiting error
 }
 
 func (f *Fleet) crashWatcher(targets map[string]Target) *crashWatcher {
@@ -92,13 +94,17 @@ func (e *crashLoopError) Error() string {
 // check returns a permanent error if a service is crash-looping, and gateErr otherwise.
 func (w *crashWatcher) check(ctx context.Context, gateErr error) error {
 	if gateErr == nil || time.Now().Before(w.next) {
-		return gateErr
+		return w.explain(gateErr)
 	}
+	w.waiting = nil
 	for _, name := range slices.Sorted(maps.Keys(w.targets)) {
 		for _, v := range w.targets[name].State.Services {
 			is, inspectErr := unit.Inspect(ctx, w.fleet.Pool.On(w.targets[name].Host), v.Unit)
 			if inspectErr != nil || v.Stopped || v.AtBoot || v.Auxiliary {
 				continue
+			}
+			if is.Sub == unit.StartCheck {
+				w.waiting = fmt.Errorf("%s on %s is %s", v.Unit, name, is.Status)
 			}
 			if _, known := w.baseline[name+v.Unit]; !known {
 				w.baseline[name+v.Unit] = is.Restarts
@@ -111,7 +117,14 @@ func (w *crashWatcher) check(ctx context.Context, gateErr error) error {
 		}
 	}
 	w.next = time.Now().Add(crashCheckInterval)
-	return gateErr
+	return w.explain(gateErr)
+}
+
+func (w *crashWatcher) explain(gateErr error) error {
+	if gateErr == nil || w.waiting == nil {
+		return gateErr
+	}
+	return errors.Join(w.waiting, gateErr)
 }
 
 // crashWatchTimeout limits how long to watch a service that systemd has just restarted. It is longer than a

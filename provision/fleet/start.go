@@ -33,7 +33,7 @@ func mayStart(ctx context.Context, g Gates, starts []rollout.Start) (later []str
 func startsOf(plans []MachinePlan) (starts []rollout.Start) {
 	for _, m := range plans {
 		if m.Starts() {
-			starts = append(starts, rollout.Start{Machine: m.Machine, Runs: m.Interrupts(), New: m.Assumed != ""})
+			starts = append(starts, rollout.Start{Machine: m.Machine, Runs: m.Interrupts(), New: m.Assumed != "", Waiting: m.StartsWaiting()})
 		}
 	}
 	slices.SortFunc(starts, func(a, b rollout.Start) int { return strings.Compare(a.Machine, b.Machine) })

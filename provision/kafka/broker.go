@@ -32,7 +32,8 @@ func (s Spec) brokerState(n Node) machine.State {
 	server := n.Layout.ConfigFile("server.properties", s.serverProperties(n).String())
 	server.Live, server.Unread = s.live(n), s.optional()
 	logging := s.logging()
-	unit := s.unit(n, server.Path, logging.Path).File(Unit)
+	service := s.unit(n, server.Path, logging.Path)
+	unit := service.File(Unit)
 	server.Fixed, unit.Fixed = s.fixed(), []machine.Fixed{machine.FixedUser(Component, hintStopAll)}
 	state := s.baseState(n, freeBytes)
 	state.Files = []machine.File{
@@ -74,6 +75,7 @@ func (s Spec) brokerState(n Node) machine.State {
 	if s.Phase() == Awaiting && !s.observesBrokers(n) { // the controllers are about to start
 		addControllerDirs(&state, s.ControllerLayout())
 	}
+	s.addStartCheck(&state, n, service)
 	return state
 }
 

@@ -54,7 +54,8 @@ func (s Spec) addController(state *machine.State, n Node) {
 		config.Fixed = []machine.Fixed{{Key: "kafka.controllerDataDir", Setting: "log.dirs", Part: "^(.+?)/*$", Running: true, Stopped: true,
 			Next: "revert the change; to move the controllers to another disk, mount it at the current path"}}
 	}
-	unit := s.controllerUnit(n, config.Path, logging.Path).File(ControllerUnit)
+	service := s.controllerUnit(n, config.Path, logging.Path)
+	unit := service.File(ControllerUnit)
 	config.Once, unit.Once = s.Phase() == Doubled, s.Phase() == Doubled
 	state.Files = append(state.Files, config, unit)
 	watches := append([]string{config.Path, logging.Path, unit.Path, s.Release.Link()}, s.addCertificates(state, n)...)
@@ -68,6 +69,7 @@ func (s Spec) addController(state *machine.State, n Node) {
 		Needs: []string{n.Layout.DataDir + "/" + formattedFile}, Takeover: n.Takeover(controllerTakeover),
 		Trial: s.trial(config), Votes: true, PortsFrom: Unit,
 	})
+	s.addStartCheck(state, n, service)
 }
 
 // addCertificates adds a controller's certificate files to the machine state in a secured cluster, skipping any

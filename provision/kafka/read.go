@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"weir/provision/kafka/startcheck"
 	"weir/provision/machine"
 	"weir/provision/machine/layout"
 	"weir/provision/machine/properties"
@@ -40,6 +41,7 @@ func Read(texts map[string]string, version, address string) (s Spec, err error) 
 	}
 	s.Heap, s.JVMOptions = unit.JVMSettings()
 	s.readShutdownTimeout(unit.StopTimeout)
+	s.StartWaitSeconds = startcheck.ReadWaitSeconds(texts[startcheck.DropIn(Unit)])
 	s.KeepOpenFiles(unit.OpenFiles)
 	s.Layout = layout.Layout{User: unit.User, ConfigDir: path.Dir(file)}.On(strings.Split(lines["log.dirs"], ",")...)
 	s.DiskReserve = strings.TrimSpace(texts[s.Layout.ConfigDir+"/"+reserveSizeFile])

@@ -37,7 +37,7 @@ func TestRead_RoundTrip(t *testing.T) {
 		"with custom values": func(s *kafka.Spec) {
 			s.Chroot, s.Heap, s.JVMOptions = "/a/b", "700m", "-XX:+UseSerialGC -XX:TieredStopAtLevel=1"
 			s.Listeners = []kafka.Listener{{Name: kafka.Plaintext, Protocol: kafka.Plaintext, Port: 9192}}
-			s.ShutdownTimeoutSeconds, s.OpenFiles = 900, 500_000
+			s.ShutdownTimeoutSeconds, s.OpenFiles, s.StartWaitSeconds = 900, 500_000, -1
 			s.Layout = layout.Layout{User: "broker", ConfigDir: "/srv/conf/kafka", DataDir: "/srv/kafka"}
 			for i := range s.Brokers {
 				s.Brokers[i].Bind = "0.0.0.0"

@@ -48,6 +48,7 @@ func Validate(s Spec) problem.List {
 	validatePluginClients(s, &p)
 	validateLogLevels(s, &p)
 	validateShutdownTimeout(s, &p)
+	validateStartWait(s, &p)
 	validateOpenFiles(s, &p)
 	validateDiskReserve(s, &p)
 	if s.MaxConcurrentRestarts < 0 {

@@ -154,8 +154,17 @@ started() {
   fi
   rm -f "/run/weir/restart/$1"
 }
-start() { systemctl reset-failed "$1" 2>/dev/null || true; systemctl start "$1" || true; started "$1"; }
-restart() { systemctl reset-failed "$1" 2>/dev/null || true; systemctl restart "$1" || true; started "$1"; }
+
+# launch start|restart UNIT also records that weir has started the unit, after its own checks.
+launch() {
+  mkdir -p /run/weir/started
+  touch "/run/weir/started/$2"
+  systemctl reset-failed "$2" 2>/dev/null || true
+  systemctl "$1" "$2" || true
+  started "$2"
+}
+start() { if waiting "$1"; then launch restart "$1"; else launch start "$1"; fi; }
+restart() { launch restart "$1"; }
 
 # flush_units flushes the links that decide which units start at boot, which systemctl does not do.
 flush_units() { find "$unit_dir/" -maxdepth 1 -type d -exec sync {} +; }

@@ -125,6 +125,9 @@ func (s State) AllFiles() []File {
 // changed. The marker is on a tmpfs, because a reboot restarts the service with the current files anyway.
 func PendingPath(unit string) string { return "/run/weir/restart/" + unit }
 
+// StartedPath returns the file whose modification time is when weir last started a unit. A reboot removes it.
+func StartedPath(unit string) string { return "/run/weir/started/" + unit }
+
 // Digest returns the hex SHA-256 of content.
 func Digest(content string) string {
 	d := sha256.Sum256([]byte(content))

@@ -96,6 +96,8 @@ type Step struct {
 	mayCrashLoop, down bool
 	// races is true if systemd may start the service with its old files before this step starts it.
 	races bool
+	// waiting is true if a start check holds back the service that the step starts.
+	waiting bool
 }
 
 func (s Step) String() string {
@@ -160,6 +162,11 @@ func (p Plan) Starts() bool {
 	return slices.ContainsFunc(p.Steps, func(s Step) bool {
 		return s.Kind == "service" && (s.Action == Restart || s.Action == Start) && !s.auxiliary()
 	})
+}
+
+// StartsWaiting reports whether the plan starts a service that its start check holds back.
+func (p Plan) StartsWaiting() bool {
+	return slices.ContainsFunc(p.Steps, func(s Step) bool { return s.waiting })
 }
 
 // StartsUnit reports whether the plan starts or restarts a unit, which resets its count of automatic restarts.

@@ -11,6 +11,7 @@ import (
 
 	"weir/provision/machine/mount"
 	"weir/provision/machine/properties"
+	"weir/provision/machine/unit"
 	"weir/provision/remote"
 )
 
@@ -47,7 +48,7 @@ var applyFunctions string
 
 // applyPrelude defines one shell function per kind of step, and waits for the steps of earlier runs.
 var applyPrelude = "aside_dir=" + AsideDir + " new_prefix=" + newPrefix + " unit_dir=" + UnitDir + "\n" +
-	applyFunctions + DeleteFunction + treeFunction + OneAtATime
+	applyFunctions + unit.WaitingFunction + DeleteFunction + treeFunction + OneAtATime
 
 // applyScript returns a script that runs the steps by calling the prelude's functions. It prints a progress
 // line before and after each step.

@@ -104,7 +104,7 @@ func (s ObservedService) Running() bool {
 }
 
 // serviceProperties are the properties requested from `systemctl show`.
-const serviceProperties = "Id,LoadState,ActiveState,SubState,UnitFileState,NeedDaemonReload,MainPID,NRestarts,DropInPaths"
+const serviceProperties = "Id,LoadState,ActiveState,SubState,StatusText,UnitFileState,NeedDaemonReload,MainPID,NRestarts,DropInPaths"
 
 // observedUnits returns the declared units, and the undeclared ones that may hold their ports.
 func (s State) observedUnits() (units []string) {
@@ -211,6 +211,7 @@ func serviceFrom(block map[string]string, o *Observed) (ObservedService, error) 
 		Enabled:    block["UnitFileState"] == "enabled",
 		NeedReload: block["NeedDaemonReload"] == "yes",
 	}
+	v.Active, v.Sub = unit.State(v.Active, v.Sub, block["StatusText"])
 	for path := range strings.FieldsSeq(block["DropInPaths"]) {
 		v.DropInRead = v.DropInRead || isDropIn(block["Id"], path) && !o.owns(path)
 	}
@@ -411,7 +412,8 @@ func (d *differ) services() {
 			add(Start, "currently "+stateWord(is)+"; "+v.First)
 		case !is.Running():
 			add(Start, "currently "+stateWord(is))
-			d.steps[len(d.steps)-1].races = is.Sub == "auto-restart" && d.watchChanged(v)
+			d.steps[len(d.steps)-1].waiting = is.Sub == unit.StartCheck
+			d.steps[len(d.steps)-1].races = (is.Sub == "auto-restart" || is.Sub == unit.StartCheck) && d.watchChanged(v)
 		case is.RestartPending:
 			add(Restart, "restart pending from an earlier change")
 		case d.watchChanged(v):

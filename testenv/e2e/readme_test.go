@@ -31,6 +31,7 @@ func testReadme_PulumiUp(t *testing.T) {
 	step(t, "ops verify", r.verify)
 	step(t, "no changes", r.updateWithoutChanges)
 	step(t, "rolling restart", r.restart)
+	step(t, "power failure", r.bootWithEmptyBroker)
 	step(t, "destroy", r.destroy)
 }
 
@@ -88,6 +89,17 @@ func (r readme) restart(t *testing.T) {
 			t.Errorf("%s: got the same broker process, want a restart", name)
 		}
 	}
+}
+
+// bootWithEmptyBroker starts the empty broker first. Unchecked, it would lead every partition, and the others would truncate their logs.
+func (r readme) bootWithEmptyBroker(t *testing.T) {
+	o := newOutage(t, r.machines, newLedger("numbers", []string{readmeNetwork + "12:9092", readmeNetwork + "13:9092"}, loadConfig()), 3)
+	o.cut(t, map[int]string{0: emptyDirectory}, 1, 2)
+	o.awaitISR(t, 3)
+	o.check(t)
+	r.awaitOps(t, 0, "ok", "verify", "--only", "partitions")
+	r.mustOps(t, 0, "topic", "elect", "--yes") // Kafka would take five minutes to return the leadership
+	r.verify(t)
 }
 
 func (r readme) destroy(t *testing.T) {

@@ -62,6 +62,7 @@ func TestVM_Soak(t *testing.T) {
 	t.Setenv(timeout.Variable, strconv.Itoa(vmSlow))
 	c := newVMCluster(t)
 	optionalStep(t, "power_cut", c.testPowerCut)
+	optionalStep(t, "unflushed_records", c.testUnflushedRecords)
 	optionalStep(t, "reboot", c.testReboot)
 	optionalStep(t, "missing_disk", c.testMissingDisk) // last, because a reboot would keep its short wait for the disk
 }
@@ -247,6 +248,32 @@ func (c *vmCluster) testReboot(t *testing.T) {
 	}
 	c.wantKernelSettings(t)
 	c.wantRecords(t)
+}
+
+// testUnflushedRecords cuts the power while a topic with Kafka's default flush policy is written, with the kernel's default writeback.
+func (c *vmCluster) testUnflushedRecords(t *testing.T) {
+	c.run(t, 0, "topic", "create", "unflushed", "--partitions", "3", "--config", "flush.messages=9223372036854775807")
+	l := newLedger("unflushed", []string{vm.Address + ":9092"}, loadConfig())
+	l.mustWrite(t)
+	stop := c.produce(t)
+	written := make(chan error, 1)
+	go func() { written <- l.write(100_000) }()
+	// Two checkpoints after a writeback, the high watermarks are above the flushed records.
+	c.on(t, `sync; f=/data/kafka/replication-offset-checkpoint; for _ in 1 2; do was=$(cat $f); while [ "$(cat $f)" = "$was" ]; do sleep 1; done; done`)
+	c.guest.CutPower()
+	c.boot(t, c.guest.Boot)
+	t.Logf("the disk after the power cut:\n%s", c.on(t, mountDataDisk+`; cd /data/kafka; grep unflushed *-checkpoint; stat -c '%s %n' unflushed-*/*
+for f in unflushed-*/*.log; do tail -c 16 $f | od -An -tx1; done`))
+	stop()
+	t.Logf("the producer has stopped: %v", <-written)
+	c.run(t, 0, "up", "--yes", "--no-verify")
+	t.Logf("%d records were acknowledged\n%s", len(l.acked), c.on(t, "journalctl --boot --unit=weir-kafka --output=cat | grep -E '^replica |Truncated|invalid' | cut -c1-300"))
+	report := c.inspect(t, 10, "verify", "--only", "partitions")
+	wantAll(t, report, "committed records were lost", "unflushed-")
+	wantNone(t, report, "orders-0")
+	c.wantRecords(t)
+	c.run(t, 0, "topic", "delete", "unflushed", "--yes")
+	c.inspect(t, 0, "verify", "--only", "partitions")
 }
 
 func (c *vmCluster) testMissingDisk(t *testing.T) {

@@ -10,7 +10,8 @@
 // machine, ops repair and each other procedure. It also loses each machine at that point without a kill. TestRandom runs seeded
 // sequences of edits, commands and faults, and TestOutages applies each edit while some nodes are stopped. TestFaults runs the
 // procedures during partitions, with frozen or lagging nodes, and with lost responses. TestHazards plays a fixed list of
-// mistakes and faults that weir must refuse or wait out. `make simulate` runs a sample of these tests and all other tests of this
+// mistakes and faults that weir must refuse or wait out. The TestBoot tests cut the power, and boot the machines in every order without a command.
+// `make simulate` runs a sample of these tests and all other tests of this
 // package, which `make test` omits. To run every interruption, which takes hours:
 //
 //	make simulate SAMPLE=1 SEEDS=100000

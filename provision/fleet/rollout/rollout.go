@@ -84,6 +84,8 @@ type Start struct {
 	Machine string
 	// Runs is true if the service is currently running. New is true if the machine has not been created yet.
 	Runs, New bool
+	// Waiting is true if a start check on the machine holds the service back.
+	Waiting bool
 }
 
 // QueryError means that the cluster could not be queried about whether a service can start. This blocks a

@@ -34,7 +34,8 @@ needs() {
 installation() {
   if [ -z "$(property FragmentPath)" ]; then return 0; fi
   needs -e "$(property FragmentPath)" text
-  for program in $(property ExecStart | sed -n 's|^{ path=\(/[^ ]*\) ;.*|\1|p'); do needs -x "$program"; done
+  # A drop-in may run the unit file's program through a shell.
+  for program in $(property ExecStart | sed -n -e 's|^{ path=\(/[^ ]*\) ;.*|\1|p' -e 's|^ExecStart=\(/[^ ]*\).*|\1|p' - "$(property FragmentPath)" 2>/dev/null | sort -u); do needs -x "$program"; done
   for dir in $(property ReadWritePaths); do
     case " $* " in *" $dir "*) continue ;; esac
     case $dir in /*) needs -w "$dir" ;; esac

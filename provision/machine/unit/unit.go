@@ -74,6 +74,8 @@ type Process struct {
 	Invocation string
 	// Active and Sub are the unit's ActiveState and SubState, such as "active" and "running".
 	Active, Sub string
+	// Status is the text that systemctl status shows.
+	Status string
 	// Restarts is the number of automatic restarts since the last explicit start.
 	Restarts int
 	// JournalTail holds the last lines of the unit's journal. Errors holds the most recent error lines.
@@ -160,7 +162,7 @@ func Inspect(ctx context.Context, machine remote.Runner, unit string) (Process, 
 	defer cancel()
 	u := remote.Quote(unit)
 	out, err := machine.Run(ctx, remote.Script{Step: "inspecting " + unit, Root: true, Limit: maxOutputBytes, Text: "export LC_ALL=C\n" +
-		"state=$(systemctl show --property=InvocationID,ActiveState,SubState,NRestarts " + u + ")\nprintf '%s\\n' \"$state\"\n" +
+		"state=$(systemctl show --property=InvocationID,ActiveState,SubState,StatusText,NRestarts " + u + ")\nprintf '%s\\n' \"$state\"\n" +
 		"case $state in *ActiveState=failed*|*NRestarts=[1-9]*) # else nobody asks why it fell\n" +
 		"  journalctl --unit " + u + " --since=-15min --no-pager --output cat 2>/dev/null | grep -E -A 1 " + remote.Quote(errorLine) + " | tail -n " + strconv.Itoa(3*linesShown) + " | cut -c1-300 | sed 's/^/Error=/' ;;\nesac\necho\n" +
 		"journalctl --unit " + u + " --lines " + strconv.Itoa(journalLines) + " --no-pager --output cat 2>/dev/null | cut -c1-300\n"})
@@ -229,10 +231,13 @@ func parse(text string) Process {
 			p.Active = value
 		case "SubState":
 			p.Sub = value
+		case "StatusText":
+			p.Status = StatusText(value)
 		case "NRestarts":
 			p.Restarts, _ = strconv.Atoi(value) // stays 0 if systemd does not report a count
 		}
 	}
+	p.Active, p.Sub = State(p.Active, p.Sub, p.Status)
 	p.Errors = slices.CompactFunc(p.Errors, sameMessage)
 	for line := range strings.Lines(journal) {
 		if line = strings.TrimSpace(line); line != "" {

@@ -52,13 +52,14 @@ func (Component) Changes() config.Changes {
 		"Kafka.logLevels":             {How: config.Live, Note: "Kafka 0.8.2.1 needs a rolling restart"},
 		"Kafka.adopt":                 {How: config.Live},
 		"Kafka.deleteData":            {How: config.Live},
+		"Kafka.startWaitSeconds":      {How: config.Live},
 		"Kafka.receipt":               {How: config.Live},
 		"Kafka.balance":               {How: config.Live},
 		"Kafka.balanceTraffic":        {How: config.Live},
 		"Kafka.raiseLevels":           {How: config.Live, Note: "feature levels that have already been raised are not lowered"},
 		"Kafka.release":               {How: config.Rolls, Note: "ZooKeeper also restarts, because it runs from the same archive"},
 	}.WithDefault(config.Change{How: config.Rolls}, config.Kafka{}, config.Override{}, config.TLS{}, config.Security{}, config.ExternalListener{}, config.OAuth{}, config.Release{}, config.Plugin{}).
-		WithRisk(config.Data, "Kafka.mode", "Kafka.chroot", "Kafka.dataDir", "Kafka.dataDirs", "Kafka.controllerDataDir", "Kafka.plain", "Override.dataDirs", "Kafka.adopt").
+		WithRisk(config.Data, "Kafka.mode", "Kafka.chroot", "Kafka.dataDir", "Kafka.dataDirs", "Kafka.controllerDataDir", "Kafka.plain", "Override.dataDirs", "Kafka.adopt", "Kafka.startWaitSeconds").
 		WithRisk(config.DataIfReduced, "Config.kafka", "Kafka.brokers", "Kafka.controllers", "Kafka.voters").
 		WithRisk(config.DataIfEnabled, "Kafka.deleteData", "Kafka.raiseLevels").
 		WithRisk(config.Access, "Kafka.tls", "Kafka.security", "Kafka.listeners", "Kafka.externalListeners", "Kafka.bind", "Kafka.secrets", "Kafka.plugins", "Kafka.release",

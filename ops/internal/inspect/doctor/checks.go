@@ -22,6 +22,9 @@ func (r *Report) Causes(checks report.Report) {
 			case report.DamagedFile:
 				r.add("machine", f.Machine, Bad, f.Found, fixOf(f))
 				r.damaged = append(r.damaged, strings.Split(f.Machine, ", ")...)
+			case report.WaitingNode:
+				r.add("machine", f.Machine, Bad, f.Found, fixOf(f))
+				r.blocked = "end the wait first, as described above"
 			case report.HarmfulSetting:
 				r.add("cluster", "settings", Bad, describe(f), fixOf(f))
 			case report.MissingTopic:
@@ -72,7 +75,7 @@ func ownFindings(c report.Result) []report.Finding {
 // explains reports whether a recorded problem is the same as a finding, or its likely cause.
 func (r *Report) explains(f report.Finding) bool {
 	switch f.Kind {
-	case report.Frozen, report.Disconnected, report.DamagedFile, report.HarmfulSetting, report.MissingTopic, report.OfflinePartition, report.UnfinishedRestore:
+	case report.Frozen, report.WaitingNode, report.Disconnected, report.DamagedFile, report.HarmfulSetting, report.MissingTopic, report.OfflinePartition, report.UnfinishedRestore:
 		return true
 	}
 	if f.Cause {

@@ -75,6 +75,8 @@ type Service struct {
 	Active string `json:"active,omitempty"`
 	Sub    string `json:"sub,omitempty"`
 	PID    int    `json:"pid,omitempty"`
+	// Status is the text of the start check, while it holds the node back or if it has failed.
+	Status string `json:"status,omitempty"`
 	// Restarts counts automatic restarts by systemd. It does not include manual restarts.
 	Restarts int `json:"restarts"`
 	// SinceSeconds is how long the unit has been active.
@@ -107,6 +109,9 @@ type Process struct {
 // Running reports whether the unit is active and has a process.
 func (s Service) Running() bool { return s.Active == "active" && s.Sub == "running" && s.PID > 0 }
 
+// Waiting reports whether the start check holds the node back.
+func (s Service) Waiting() bool { return s.Sub == unit.StartCheck }
+
 // JavaReplaced reports whether the service runs a JVM that an update has replaced.
 func (s Service) JavaReplaced() bool { return s.Process != nil && s.Process.JavaReplaced }
 
@@ -118,7 +123,7 @@ func (s Service) Frozen() bool { return s.CgroupFrozen || s.Process != nil && s.
 func (s Service) Restarting() bool {
 	switch s.Active {
 	case "activating":
-		return s.Restarts > 0 || strings.HasPrefix(s.Sub, "auto-restart")
+		return s.Restarts > 0 && !s.Waiting() || strings.HasPrefix(s.Sub, "auto-restart")
 	case "deactivating":
 		return s.exitedWithError()
 	}

@@ -108,6 +108,11 @@ func (m *Machine) setUnit(properties map[string]string) {
 	for i := range m.Services {
 		if s := &m.Services[i]; s.Unit == properties["Id"] {
 			s.Load, s.Active, s.Sub = plain(properties["LoadState"]), plain(properties["ActiveState"]), plain(properties["SubState"])
+			s.Status = unit.StatusText(properties["StatusText"])
+			s.Active, s.Sub = unit.State(s.Active, s.Sub, s.Status)
+			if s.Active != "active" && !s.Waiting() { // systemd keeps the text of the last run
+				s.Status = ""
+			}
 			s.Known, s.Result, s.Enabled = s.Active != "", plain(properties["Result"]), plain(properties["UnitFileState"])
 			s.CgroupFrozen = strings.HasPrefix(properties["FreezerState"], "frozen")
 			s.PID, s.Restarts = int(count(properties["MainPID"])), int(count(properties["NRestarts"]))

@@ -144,7 +144,7 @@ func (q probe) script() string {
 	var b strings.Builder
 	b.WriteString(prelude)
 	if len(q.services) > 0 {
-		b.WriteString(unit.RecheckEnabled + "units=$(systemctl show --no-pager -p Id,LoadState,ActiveState,SubState,Result,FreezerState,UnitFileState,MainPID,NRestarts,ActiveEnterTimestampMonotonic --")
+		b.WriteString(unit.RecheckEnabled + "units=$(systemctl show --no-pager -p Id,LoadState,ActiveState,SubState,StatusText,Result,FreezerState,UnitFileState,MainPID,NRestarts,ActiveEnterTimestampMonotonic --")
 		for _, u := range q.services {
 			b.WriteString(" " + remote.Quote(u.Unit))
 		}

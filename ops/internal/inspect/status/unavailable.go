@@ -23,6 +23,8 @@ func (s Status) unavailable() []string {
 		}
 		for _, v := range m.Services {
 			switch {
+			case v.Waiting():
+				add("%s on %s (%s)", v.Unit, m.Name, v.Status)
 			case v.Down():
 				add("%s on %s", v.Unit, m.Name)
 			case v.Restarting():
@@ -106,7 +108,7 @@ func (s Status) Starting() (starting []string) {
 		}
 		for _, v := range m.Services {
 			switch {
-			case v.CrashLooping():
+			case v.CrashLooping(), v.Waiting():
 				return nil
 			case v.Active == "activating":
 				v.SinceSeconds = cmp.Or(v.SinceSeconds, 1)

@@ -40,11 +40,19 @@ func (c *checker) queryGaps(ctx context.Context, a clusterMetadata) (cluster.Gap
 		return nil, err
 	}
 	defer admin.Close()
-	var partitions []cluster.Partition
+	return admin.FindGaps(ctx, c.respondingBrokers(a), a.partitions())
+}
+
+func (a clusterMetadata) partitions() (all []cluster.Partition) {
 	for _, t := range a.topics {
-		partitions = append(partitions, t.Observed...)
+		all = append(all, t.Observed...)
 	}
-	responding := c.BrokerAddresses()
-	maps.DeleteFunc(responding, func(id int32, _ string) bool { return a.kafka.Unresponsive(id) })
-	return admin.FindGaps(ctx, responding, partitions)
+	return all
+}
+
+// respondingBrokers returns the addresses of the brokers that have responded, by ID.
+func (c *checker) respondingBrokers(a clusterMetadata) map[int32]string {
+	all := c.BrokerAddresses()
+	maps.DeleteFunc(all, func(id int32, _ string) bool { return a.kafka.Unresponsive(id) })
+	return all
 }

@@ -11,6 +11,7 @@ import (
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/component/catalog"
 	"weir/provision/inventory"
+	"weir/provision/kafka/startcheck"
 	"weir/provision/machine/unit"
 	"weir/provision/message/phrase"
 )
@@ -66,6 +67,9 @@ func checkMachines(ctx context.Context, c *checker, r *recorder) {
 			}
 			if u.Running() {
 				running++
+			}
+			if why := startcheck.Failure(u.Status); why != "" {
+				r.warn(fmt.Sprintf("%s: %s has started although its start check failed (%s); see %s#limits", s.Name, u.Unit, why, startcheck.Manual))
 			}
 			units = append(units, fmt.Sprintf("%s %s, pid %d, %d restarts", u.Unit, u.State(), u.PID, u.Restarts))
 		}
@@ -147,6 +151,11 @@ func evalRestarts(c inventory.Cluster, s status.Machine) (f []report.Finding) {
 // boot.
 func evalUnit(m inventory.Machine, u status.Service) (f []report.Finding) {
 	switch {
+	case u.Waiting():
+		f = append(f, report.Finding{
+			Kind: report.WaitingNode, Machine: m.Name, Found: u.Unit + " is " + u.Status, Expected: "a node with complete data",
+			Next: report.Repair + " if the wait does not end (" + startcheck.Manual + "#end-a-wait)", Cause: true,
+		})
 	case !u.Running():
 		next := report.LogOf(m, u.Unit)
 		if stopped(u) || u.Load == "not-found" {

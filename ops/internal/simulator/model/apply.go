@@ -42,7 +42,7 @@ func (w *World) applyStep(m *machine, rest string, stdin io.Reader) (err error) 
 	if (verb == "start" || verb == "restart") && m.files[unitDir+args[0]] == nil {
 		return fmt.Errorf("unit %s not found", args[0])
 	}
-	target, running := args[0], m.units[args[0]] != nil && m.units[args[0]].node != nil
+	target, running := args[0], m.units[args[0]] != nil && m.units[args[0]].node != nil && !m.units[args[0]].check.waiting
 	w.mutate(Mutation{Machine: m.name, Text: verb + " " + withoutDigest(target), Interrupts: running && (verb == "stop" || verb == "restart")}, func() {
 		m.recordMounts(step)
 		switch verb {
@@ -72,8 +72,9 @@ func (w *World) applyStep(m *machine, rest string, stdin io.Reader) (err error) 
 		case "restart":
 			w.checkStop(m.unit(target).node)
 			w.stopUnit(m, target)
-			w.startUnit(m, target)
+			fallthrough
 		case "start":
+			m.unit(target).check.startedByWeir = w.now
 			w.startUnit(m, target)
 		default:
 			w.violate(Unmodeled, "apply step %q", verb)

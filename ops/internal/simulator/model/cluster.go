@@ -88,6 +88,8 @@ type logDir struct {
 	cleanShutdown int
 	// logs holds the number of records of each partition.
 	logs map[string]int64
+	// committed holds the checkpointed high watermarks, if the logs have been damaged since. It is immutable.
+	committed map[string]int64
 	// starts holds the log start offsets that are not 0. It is replaced, never modified.
 	starts map[string]int64
 }

@@ -15,8 +15,8 @@
 //     canary; ops verify; the optional preflight checks; the discovery in ops adopt; adoption with TLS or ZooKeeper;
 //     concurrent runs; the disk reserve and ops disk free without a machine, whose scripts a seeded test interrupts in a
 //     real shell.
-//   - Machines: the shell of the scripts; uploads; the time that a reboot takes; several disks; /etc/fstab; writes lost in a
-//     power failure.
+//   - Machines: the shell of the scripts; uploads; the time that a reboot takes; several disks; /etc/fstab; the start check's record of
+//     a loss, and its election of an incomplete copy.
 //   - Network: delays, including the duration of a timeout and of a shutdown that hangs; partitions by port, or between
 //     groups of machines; partitions that outlast the repair.
 //   - Kafka: uncommitted metadata; stale metadata on a broker that is not cut off; log recovery; SASL; certificate expiry; a

@@ -68,7 +68,8 @@ type unit struct {
 	exited    time.Time
 	lastError string
 	// node is nil if the unit is not running Kafka.
-	node *node
+	node  *node
+	check startCheck
 	// member is set if the unit runs ZooKeeper.
 	member *memberConfig
 }
@@ -151,7 +152,7 @@ func (u *unit) subState() (active, sub string) {
 func (s *state) startUnit(m *machine, name string) {
 	u := m.unit(name)
 	u.restarts, u.restartPending = 0, false
-	if !u.active || !u.exited.IsZero() {
+	if !u.active || !u.exited.IsZero() || u.statusText() != "" {
 		u.requested = s.now
 		s.launch(m, name)
 	}
@@ -161,6 +162,7 @@ func (s *state) launch(m *machine, name string) {
 	s.serial++
 	u := m.unit(name)
 	u.active, u.exited, u.pid, u.started, s.changed = true, time.Time{}, 1000+s.serial, s.now, s.now
+	u.check.waiting = false
 	command := m.command(name)
 	if home, config, isKafka := strings.Cut(command, kafkaScript); isKafka {
 		u.node = newNode(m, name, u.pid, m.read(home), m.read(config), s.now)
@@ -221,7 +223,7 @@ func (s *state) superviseUnits() {
 			case !u.exited.IsZero() && s.now.Sub(u.exited) >= restartDelay:
 				u.restarts++
 				s.launch(m, name)
-			case u.node != nil && !u.node.ready && s.now.Sub(u.started) >= startupDelay:
+			case u.node != nil && !u.node.ready && s.now.Sub(u.started) >= startupDelay && !s.holdsBack(u.node):
 				s.boot(u.node)
 			}
 		}

@@ -115,7 +115,7 @@ func (s script) observeUnits() {
 		if sub != "running" {
 			pid = 0
 		}
-		fmt.Fprintf(s.out, "Id=%s\nLoadState=%s\nActiveState=%s\nSubState=%s\nUnitFileState=%s\nMainPID=%d\nNRestarts=%d\n\n", name, load, active, sub, enabled, pid, u.restarts)
+		fmt.Fprintf(s.out, "Id=%s\nLoadState=%s\nActiveState=%s\nSubState=%s\nUnitFileState=%s\nMainPID=%d\nNRestarts=%d\nStatusText=%s\n\n", name, load, active, sub, enabled, pid, u.restarts, u.statusText())
 	}
 	s.row("@processes")
 	for _, u := range s.machine.units {

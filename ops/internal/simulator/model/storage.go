@@ -33,6 +33,9 @@ func (s script) inspectService(v map[string]string) {
 	}
 	u := s.machine.unit(v["unit"])
 	state, _ := u.subState()
+	if u.statusText() != "" {
+		state = "activating"
+	}
 	s.row("state", state)
 	if u.enabled {
 		s.row("enabled")

@@ -104,6 +104,7 @@ func (s *state) stepZooKeeper(nodes []*node) {
 			if r.controller == 0 {
 				r.controller, r.kraftEpoch, r.controllerEpoch = n.id, noKRaftEpoch, r.controllerEpoch+1
 				s.note("%s is the controller in ZooKeeper mode", n)
+				s.keepRegistration(n, nodes)
 			}
 		}
 	}
@@ -117,6 +118,20 @@ func (s *state) stepZooKeeper(nodes []*node) {
 	}
 	if !s.kraftControls() && s.controlled() {
 		s.trackSessions(nodes)
+	}
+}
+
+// keepRegistration leaves a new controller in its ISRs, although it has restarted, because no controller has noticed that.
+func (s *state) keepRegistration(n *node, nodes []*node) {
+	r := s.cluster.brokers[n.id]
+	if r == nil || r.fenced || r.incarnation == n.incarnation {
+		return
+	}
+	r.incarnation, r.version, r.endpoints = n.incarnation, n.version, n.endpoints(false)
+	for _, p := range s.cluster.partitions {
+		if p.leader == n.id {
+			s.makeLeader(p, n.id, nodes)
+		}
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/procedure/remedy"
 	"weir/provision/machine"
+	"weir/provision/machine/unit"
 	"weir/provision/message/hint"
 	"weir/provision/remote"
 )
@@ -69,9 +70,9 @@ var observeScript string
 // Observe inspects the node with the given ID. Unexpected files are reported only if the first directory is not formatted.
 func (d Disk) Observe(ctx context.Context, id int32) (Observation, error) {
 	n := Observation{Machine: d.Machine.Machine(), ID: id}
-	unit := cmp.Or(d.Unit, kafka.Unit)
-	text := d.voteScript(id) + fmt.Sprintf("config=%s unit=%s home=%s pending=%s recovery=%s bootstrap=%s\n", remote.Quote(d.Config), remote.Quote(unit),
-		remote.Quote(d.Home), remote.Quote(machine.PendingPath(unit)), RecoveryFile, remote.Quote(bootstrapFiles)) + observeScript
+	service := cmp.Or(d.Unit, kafka.Unit)
+	text := d.voteScript(id) + fmt.Sprintf("config=%s unit=%s home=%s pending=%s recovery=%s bootstrap=%s\n", remote.Quote(d.Config), remote.Quote(service),
+		remote.Quote(d.Home), remote.Quote(machine.PendingPath(service)), RecoveryFile, remote.Quote(bootstrapFiles)) + unit.WaitingFunction + observeScript
 	res, err := d.Machine.Run(ctx, remote.Script{Step: "inspect the node", Text: text, Root: true, Limit: maxObservationBytes})
 	if err != nil {
 		_, n.Unreachable = errors.AsType[*remote.ConnectError](err)

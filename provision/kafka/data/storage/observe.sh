@@ -8,7 +8,7 @@ records() {
 user=$(systemctl show --property=User --value "$unit" 2>/dev/null)
 if [ -n "$user" ]; then printf 'user\t%s\t%s\n' "$user" "$(getent passwd "$user" | cut -d: -f6)"; fi
 if [ "$(systemctl is-enabled "$unit" 2>/dev/null)" = enabled ]; then echo enabled; fi
-printf 'state\t%s\n' "$(systemctl is-active "$unit" 2>/dev/null)"
+printf 'state\t%s\n' "$(if waiting "$unit"; then echo activating; else systemctl is-active "$unit" 2>/dev/null; fi)"
 if [ -e "$pending" ]; then echo pending; fi
 if [ -f "$config" ]; then printf 'config\t%s\n' "$(base64 -w 0 -- "$config")"; fi
 

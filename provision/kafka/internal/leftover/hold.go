@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"weir/provision/kafka"
+	"weir/provision/kafka/startcheck"
 	"weir/provision/machine"
 	"weir/provision/remote"
 )
@@ -38,7 +39,7 @@ func Release(ctx context.Context, on remote.Runner) error {
 }
 
 func runHold(ctx context.Context, on remote.Runner, step string, hold time.Duration) error {
-	text := fmt.Sprintf("unit_file=%s drop_ins=%s config=%s millis=%d\nset -- %s\n%s", remote.Quote(machine.UnitDir+"/"+kafka.Unit),
+	text := fmt.Sprintf("variable="+startcheck.ArgumentsVariable+" unit_file=%s drop_ins=%s config=%s millis=%d\nset -- %s\n%s", remote.Quote(machine.UnitDir+"/"+kafka.Unit),
 		remote.Quote("/run/systemd/system/"+kafka.Unit+".d"), remote.Quote(kafka.Spec{}.ConfigFile()), hold.Milliseconds(), remote.QuoteAll(holdKeys...), holdScript)
 	_, err := on.Run(ctx, remote.Script{Step: step, Text: text, Root: true})
 	return err

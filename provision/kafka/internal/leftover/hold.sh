@@ -7,14 +7,15 @@ if [ ! -f "${unit_file:?}" ] || [ ! -f "${config:?}" ]; then exit 0; fi
 if [ "${millis:?}" = 0 ]; then
   rm -f -- "${drop_ins:?}"/weir-hold-*.conf
 else
-  start=$(grep '^ExecStart=' "$unit_file")
+  start=$(grep '^ExecStart=' "$unit_file") overrides=
   for key do
     if awk -F = -v key="$key" -v millis="$millis" '$1 == key && $2 + 0 > millis + 0 { exit 1 }' "$config"; then
-      start="$start --override $key=$millis"
+      overrides="$overrides --override $key=$millis"
     fi
   done
   mkdir -p -- "${drop_ins:?}"
   file=$drop_ins/weir-hold-$(date +%s%N).conf
-  printf '[Service]\nExecStart=\n%s\n' "$start" >"$file"
+  # The drop-in of the start check replaces ExecStart again, and appends the variable.
+  printf '[Service]\nEnvironment="%s=%s"\nExecStart=\n%s\n' "${variable:?}" "${overrides# }" "$start$overrides" >"$file"
 fi
 systemctl daemon-reload

@@ -16,7 +16,7 @@ func TestHoldScript_RealShell(t *testing.T) {
 	}
 	run := func(millis string) (dropIns []string) {
 		t.Helper()
-		script := "systemctl() { :; }\nunit_file=unit config=config drop_ins=unit.d millis=" + millis + "\n" + holdScript
+		script := "systemctl() { :; }\nvariable=ARGS unit_file=unit config=config drop_ins=unit.d millis=" + millis + "\n" + holdScript
 		cmd := exec.CommandContext(t.Context(), "sh", append([]string{"-c", script, "sh"}, holdKeys...)...)
 		cmd.Dir = dir
 		if out, err := cmd.CombinedOutput(); err != nil {
@@ -31,7 +31,7 @@ func TestHoldScript_RealShell(t *testing.T) {
 	if len(dropIns) != 2 {
 		t.Fatalf("a second hold left the drop-ins %q, want one that an update has not planned to remove", dropIns)
 	}
-	const want = "[Service]\nExecStart=\nExecStart=/bin/start server.properties --override log.initial.task.delay.ms=600001\n" // the longer backoff stays
+	const want = "[Service]\nEnvironment=\"ARGS=--override log.initial.task.delay.ms=600001\"\nExecStart=\nExecStart=/bin/start server.properties --override log.initial.task.delay.ms=600001\n" // the longer backoff stays
 	if got, err := os.ReadFile(dropIns[1]); string(got) != want {
 		t.Errorf("the drop-in is %q (%v), want %q", got, err, want)
 	}

@@ -8,12 +8,11 @@ import (
 	"context"
 	"embed"
 	"fmt"
-	"io/fs"
 	"path"
-	"slices"
 	"strings"
 	"sync"
 
+	"weir/provision/kafka/internal/javasource"
 	"weir/provision/kafka/security/raftcert"
 	"weir/provision/remote"
 	"weir/provision/remote/reply"
@@ -35,23 +34,7 @@ var sources embed.FS
 // Source returns the checker as one Java file.
 func Source() string { return source() }
 
-var source = sync.OnceValue(func() string {
-	var imports []string
-	var classes strings.Builder
-	names, _ := fs.Glob(sources, "*.java") // the pattern is valid
-	for _, name := range names {
-		text, _ := sources.ReadFile(name) // it is embedded
-		for line := range strings.Lines(string(text)) {
-			if strings.HasPrefix(line, "import ") {
-				imports = append(imports, line)
-			} else {
-				classes.WriteString(line)
-			}
-		}
-	}
-	slices.Sort(imports)
-	return "// Written by weir; changes by hand are undone.\n" + strings.Join(slices.Compact(imports), "") + classes.String()
-})
+var source = sync.OnceValue(func() string { return javasource.Join(sources, "*.java") })
 
 // Checker checks the nodes of one machine.
 type Checker struct {

@@ -140,8 +140,9 @@ func (s Dedicated) MayStart(ctx context.Context, starts []rollout.Start) (later 
 			}
 		}
 	}
-	if len(s.brokerStarts(starts)) == 0 {
-		return nil, nil
+	blank, err := s.Quorum.awaitingQuorum(ctx, starts, controllers)
+	if err != nil || len(s.brokerStarts(starts)) == 0 {
+		return blank, err
 	}
 	if err := s.mayUpgrade(ctx); err != nil {
 		return nil, err
@@ -152,7 +153,7 @@ func (s Dedicated) MayStart(ctx context.Context, starts []rollout.Start) (later 
 	if later, err = s.mayReturn(ctx, s.brokerStarts(starts), returning, storage.Unformatted(brokers), majority); err != nil {
 		return nil, err
 	}
-	return s.afterOthers(ctx, starts, later)
+	return s.afterOthers(ctx, starts, union(later, blank))
 }
 
 // afterOthers is [loss.Check.AfterOthers] for the brokers among starts. A machine's controller waits with its broker, so it
@@ -200,6 +201,9 @@ func (s Dedicated) Prepare(ctx context.Context, machines []string) error {
 		return err
 	}
 	if err := s.ClearLeftovers(ctx, machines...); err != nil {
+		return err
+	}
+	if err := s.losses().OverrideAccepted(ctx, machines); err != nil {
 		return err
 	}
 	s.Rebuilds.Begin(ctx, machines...)

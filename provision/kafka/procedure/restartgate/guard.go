@@ -210,7 +210,10 @@ func (r Roll) Prepare(ctx context.Context, machines []string) error {
 			return err
 		}
 	}
-	return r.ClearLeftovers(ctx, machines...)
+	if err := r.ClearLeftovers(ctx, machines...); err != nil {
+		return err
+	}
+	return r.losses().OverrideAccepted(ctx, machines)
 }
 
 // PrepareJoining formats the machines' empty directories for a running cluster, whose voters need not be among these nodes.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"weir/provision/fleet/health"
 	"weir/provision/fleet/rollout"
@@ -54,7 +55,41 @@ func (r Roll) mayForm(ctx context.Context, starts []rollout.Start) (later []stri
 	if err := errors.Join(r.checkStaticRemoval(ctx, nodes, starts), r.mayUpgrade(ctx)); err != nil {
 		return nil, err
 	}
-	return r.mayReturn(ctx, starts, nil, f.Unformatted, func() (bool, error) { return r.Nodes().CheckMajority(nodes) })
+	blank, err := r.awaitingQuorum(ctx, starts, nodes)
+	if err != nil {
+		return nil, err
+	}
+	later, err = r.mayReturn(ctx, starts, nil, f.Unformatted, func() (bool, error) { return r.Nodes().CheckMajority(nodes) })
+	return union(later, blank), err
+}
+
+// awaitingQuorum returns the waiting voters that have kept their identity but lost their metadata log, unless the quorum has a leader
+// from which they can fetch it. Their votes could otherwise elect a voter that lacks committed metadata.
+func (r Roll) awaitingQuorum(ctx context.Context, starts []rollout.Start, nodes []storage.Observation) (blank []string, _ error) {
+	intact := 0
+	for _, n := range nodes {
+		switch {
+		case slices.Contains(r.BrokerOnly, n.Machine):
+		case n.Records:
+			intact++
+		case n.Formatted && slices.ContainsFunc(starts, func(s rollout.Start) bool { return s.Waiting && s.Machine == n.Machine }):
+			blank = append(blank, n.Machine)
+		}
+	}
+	if len(blank) == 0 {
+		return nil, nil
+	}
+	if _, err := r.Admin.View(ctx); err == nil {
+		return nil, nil
+	}
+	if 2*intact <= len(r.Brokers)-len(r.BrokerOnly) {
+		return nil, remedy.For(remedy.RecoverQuorum, blank...).Wrap(fmt.Errorf("the controllers cannot form a majority: the metadata log is missing on %s", strings.Join(blank, ", ")))
+	}
+	return blank, nil
+}
+
+func union(a, b []string) []string {
+	return append(a, slices.DeleteFunc(b, func(s string) bool { return slices.Contains(a, s) })...)
 }
 
 // mayBegin returns an error if a new cluster would be formed because the only machines with the existing

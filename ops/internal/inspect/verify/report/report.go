@@ -135,6 +135,8 @@ const (
 	// Disconnected and Frozen explain why a running server is unavailable or out of sync.
 	Disconnected
 	Frozen
+	// WaitingNode is a node that its start check holds back.
+	WaitingNode
 	MissingTopic
 	OfflinePartition
 	UnfinishedRestore

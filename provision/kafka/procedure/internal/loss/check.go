@@ -42,6 +42,9 @@ type Check struct {
 // MayStart returns an error that names the partitions that would lose records if the brokers started. later
 // lists the machines whose brokers may start only after the others are serving.
 func (c Check) MayStart(ctx context.Context, starts []rollout.Start) (later []string, err error) {
+	if err := c.checkWaiting(ctx, starts); err != nil {
+		return nil, err
+	}
 	f, err := c.assess(ctx, starts)
 	if err != nil {
 		return nil, err

@@ -1,0 +1,101 @@
+package startcheck
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// testMachine is a directory with a node's files. The override is set, so that no check waits.
+type testMachine string
+
+func newTestMachine(t testing.TB) testMachine {
+	m := testMachine(t.TempDir())
+	m.write(t, "start-check.sh", script)
+	m.write(t, "bin/systemd-notify", "#!/bin/sh\n")
+	m.write(t, "server.properties", "node.id=1\nlog.dirs=a,b\n")
+	m.shell(t, "mkdir a b state; touch override")
+	return m
+}
+
+func (m testMachine) write(t testing.TB, name, content string) {
+	t.Helper()
+	path := filepath.Join(string(m), name)
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(path, []byte(content), 0o755); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func (m testMachine) shell(t testing.TB, script string) string {
+	t.Helper()
+	c := exec.CommandContext(t.Context(), "sh", "-ec", script)
+	c.Dir, c.Env = string(m), append(os.Environ(), "JAVA_HOME=", "LOG_DIR=state", "PATH="+string(m)+"/bin:"+os.Getenv("PATH"))
+	out, err := c.CombinedOutput()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s", script, err, out)
+	}
+	return string(out)
+}
+
+const runCheck = "sh ./start-check.sh release server.properties started override wait=0"
+
+func TestScript_RunsJavaOnlyIfRecordsCanBeMissing(t *testing.T) {
+	const (
+		cleanShutdown = `mkdir a/t-0 a/__cluster_metadata-0; echo records | tee a/t-0/0.log >a/__cluster_metadata-0/0.log
+printf '0\n1\nt 0 5\n' | tee a/replication-offset-checkpoint >a/recovery-point-offset-checkpoint
+touch b/replication-offset-checkpoint a/.kafka_cleanshutdown a/meta.properties b/meta.properties
+find a b -exec touch -d '-1 hour' {} +
+`
+		voter = "echo process.roles=broker,controller >>server.properties; "
+		scans = "checking the logs before the broker starts\njava wait=0\n"
+		empty = "waiting: a log directory is empty\njava wait=0 empty=true\n"
+		blank = "waiting: the voter has lost its metadata log in a; run ops repair\n"
+	)
+	for _, c := range []struct{ name, change, want string }{
+		{"clean shutdown", "", ""},
+		{"metadata written after the shutdown", voter + "touch a/__cluster_metadata-0/0.log", ""},
+		{"last topic deleted", `rm -r a/t-0; printf '0\n0\n' >a/recovery-point-offset-checkpoint`, ""},
+		{"crash without records", "rm a/.kafka_cleanshutdown; sed -i s/5/0/ a/replication-offset-checkpoint", ""},
+		{"deleted checkpoint", "rm a/replication-offset-checkpoint", ""},
+		{"crash", "rm a/.kafka_cleanshutdown", scans},
+		{"replica removed", "rm -r a/t-0", scans},
+		{"replica renamed", "mv a/t-0 a/t-0.bak", scans},
+		{"segment removed", "rm a/t-0/0.log", scans},
+		{"segment truncated", "truncate -s 1 a/t-0/0.log", scans},
+		{"replica removed, started by weir", "rm -r a/t-0; touch started", scans},
+		{"one empty disk", "rm b/*", empty},
+		{"new disk, started by weir", "rm b/*; touch started", ""},
+		{"emptied long after weir's start", "rm b/*; touch -d '-3 minutes' started", empty},
+		{"emptied soon after weir's start", "touch -d '-1 second' started; " + runCheck + "; rm b/*", empty},
+		{"unformatted", voter + "rm b/*", "waiting: the log directory b is not formatted; run ops repair\njava wait=0 empty=true cannotStart=true\n"},
+		{"voter without metadata", voter + "rm -r a/__cluster_metadata-0", blank},
+		{"controller without metadata", "echo process.roles=controller >>server.properties; rm -r a/__cluster_metadata-0 a/t-0", blank},
+		{"broker without metadata", "echo process.roles=broker >>server.properties; rm -r a/__cluster_metadata-0", ""},
+		{"new voter, retried by systemd", voter + "rm -r a/__cluster_metadata-0; touch started; " + runCheck, ""},
+		{"quorum recovery", voter + "rm -r a/t-0; touch a/weir-quorum-recovery", ""},
+		{"Java fails", "rm -r a/t-0; echo 'echo no compiler >&2; exit 3' >>bin/java", scans + failedPrefix + "exit code 3: no compiler\n"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			m := newTestMachine(t)
+			m.write(t, "bin/java", "#!/bin/sh\nall=$*\necho \"java ${all#*state=state }\"\n")
+			if got := m.shell(t, cleanShutdown+c.change+"\n"+runCheck); got != c.want {
+				t.Errorf("got %q, want %q", got, c.want)
+			}
+		})
+	}
+}
+
+func TestLauncher_StartsServerWithoutScript(t *testing.T) {
+	m := newTestMachine(t)
+	m.write(t, "bin/systemd-notify", "#!/bin/sh\necho \"$1\"\n")
+	out := m.shell(t, ArgumentsVariable+"='--override a=1' sh -c '"+launcher+"' echo server.properties missing.sh 2>/dev/null")
+	status, server, _ := strings.Cut(strings.TrimPrefix(out, "--status="), "\n")
+	if Failure(status) == "" || server != "server.properties --override a=1\n" {
+		t.Errorf("got %q, want the status of a failure, and the server's argument", out)
+	}
+}
