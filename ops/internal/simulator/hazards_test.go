@@ -194,7 +194,7 @@ var hazardous = map[string]string{
 	"a rolling restart needs all declared voters":     "plain:1 colocated remove_voter>kill up roll refused=not_finished",
 	"a rolling restart needs the third voter":         lostQuorum + "add_voter>kill recover wait roll refused=voter",
 	"a rolling restart needs only declared voters":    "dedicated:1 replace:m5 add_voter>kill up roll refused=not_finished",
-	"a rolling restart adds no voter":                 "plain:1 empty:m2 wait restart>kill up wait ops_roll_--yes_--only=m2 fails=not_a_voter avoids=voter",
+	"a rolling restart adds no voter":                 "plain:1 empty:m2 wait m2:_start>kill up wait ops_roll_--yes_--only=m2 fails=not_a_voter avoids=voter",
 	"a static quorum is converted only on request":    "static:1 static up refused=irreversible",
 	"a static quorum is converted on request":         "static:1 static finalize succeeds",
 	"Kafka 4.0 does not convert a static quorum":      "old-static:1 static finalize refused=4.1",

@@ -3,6 +3,7 @@ package model
 import (
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,6 +29,8 @@ func (c connection) apply(s remote.Script) error {
 	}
 }
 
+var startCheckFile = regexp.MustCompile(`start-check|StartCheck|\.service\.d$`)
+
 // applyStep runs the first step in the rest of an apply script: one call of a function, and any changes to the mount record.
 func (w *World) applyStep(m *machine, rest string, stdin io.Reader) (err error) {
 	step, _, _ := strings.Cut(rest, "\necho done ")
@@ -43,7 +46,11 @@ func (w *World) applyStep(m *machine, rest string, stdin io.Reader) (err error) 
 		return fmt.Errorf("unit %s not found", args[0])
 	}
 	target, running := args[0], m.units[args[0]] != nil && m.units[args[0]].node != nil && !m.units[args[0]].check.waiting
-	w.mutate(Mutation{Machine: m.name, Text: verb + " " + withoutDigest(target), Interrupts: running && (verb == "stop" || verb == "restart")}, func() {
+	mutate := w.mutate
+	if startCheckFile.MatchString(target) { // nothing reads these before a start, so a kill after them is no new case
+		mutate = func(_ Mutation, change func()) { change() }
+	}
+	mutate(Mutation{Machine: m.name, Text: verb + " " + withoutDigest(target), Interrupts: running && (verb == "stop" || verb == "restart")}, func() {
 		m.recordMounts(step)
 		switch verb {
 		case "put":
