@@ -79,7 +79,7 @@ func chooseSubnet(a *app.App, p drive.Project, name string, d *Draft) error {
 	}
 	r, err := a.Routes()
 	if err != nil {
-		return fmt.Errorf("read the routing table of this host: %w", err)
+		return fmt.Errorf("choose a subnet for the containers: %w", err)
 	}
 	r.Declared = declaredSubnets(p, name)
 	if !exists(p.StackDir(name)) {
@@ -88,7 +88,9 @@ func chooseSubnet(a *app.App, p drive.Project, name string, d *Draft) error {
 	first := d.subnet()
 	if d.Subnet, err = r.Free(first); err == nil && d.Subnet != first {
 		why := "this host already has a route to " + first.String()
-		if slices.ContainsFunc(r.Declared, first.Overlaps) {
+		if r.Range.IsValid() {
+			why = subnet.RangeVariable + " is set"
+		} else if slices.ContainsFunc(r.Declared, first.Overlaps) {
 			why = "another stack in this project uses " + first.String()
 		}
 		a.Console.Note(fmt.Sprintf("%s; using subnet %s for the containers instead", why, d.Subnet))
