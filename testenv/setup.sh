@@ -18,7 +18,7 @@
 #   setup.sh --race     installs only a C compiler, for the race detector
 #   setup.sh --lint     installs only ShellCheck, for `make check`
 #   setup.sh --own      installs only Maven, which creates lock files for your own stacks; also runs on macOS
-#   setup.sh --check    lists the missing prerequisites without installing them; accepts the other flags
+#   setup.sh --check    lists the missing prerequisites without installing them, but may pull the base image; accepts the other flags
 #
 # If it cannot install something, it prints a single error and makes no changes.
 # It is safe to interrupt the script and run it again.
@@ -35,6 +35,7 @@ dockerd_log=/var/log/weir-dockerd.log
 dockerd_pid=/run/weir-dockerd.pid
 socket=/var/run/docker.sock
 engine_timeout=60 # seconds, for a request or a start on a busy host
+pull_timeout=300  # seconds, for about 30 MB
 
 has() { command -v "$1" >/dev/null 2>&1; }
 
@@ -95,12 +96,15 @@ image() {
     printf 'weir-machine:%.12s' "$(cd "$root/testenv/image" && cat Dockerfile configure.sh packages | sha256sum)"
 }
 
-# The Docker CLI may use a proxy that the engine does not. If a proxy is set, treat the registry as
-# unreachable, so that mmdebstrap is installed as a fallback.
-registry_answers() {
+# pull_base succeeds if the engine has the base image or can pull it. Only a pull is conclusive: the CLI can have other
+# proxies and CAs than the engine, and version 20.10 cannot inspect an OCI index.
+pull_base() {
     base=${TESTCONTAINERS_HUB_IMAGE_NAME_PREFIX:+${TESTCONTAINERS_HUB_IMAGE_NAME_PREFIX%/}/}debian:bookworm-slim
-    docker image inspect "$base" >/dev/null 2>&1 ||
-        { [ -z "${HTTPS_PROXY-}${https_proxy-}" ] && timeout 10 docker manifest inspect "$base" >/dev/null 2>&1; }
+    ! docker image inspect "$base" >/dev/null 2>&1 || return 0
+    [ -z "${pull_tried-}" ] || return 1
+    pull_tried=yes
+    echo "pulling $base"
+    timeout --foreground "$pull_timeout" docker pull --quiet "$base" >/dev/null </dev/null
 }
 
 pulumi_version() { sed -n 's|^.*github.com/pulumi/pulumi/pkg/v3 \(v[0-9.]*\).*$|\1|p' "$root/$pulumi_installer/pulumi.mod"; }
@@ -128,15 +132,16 @@ survey() {
         check_engine_is_local
         engine_missing=yes
         has docker && has_server dockerd && has_server iptables || need "docker.io iptables" "the distribution's Docker engine"
-        [ "$(id -u)" = 0 ] && add "start the Docker engine" || add "start the Docker engine and give $(id -un) access to it, which is equivalent to root access"
+        add "start the Docker engine; with systemd, also at every boot"
+        [ "$(id -u)" = 0 ] || add "$(grant_text)"
         # install_all checks whether mmdebstrap is needed after it has started the engine.
         has mmdebstrap || add "$mmdebstrap: to build the machine image from Debian packages, if no container registry is reachable"
     elif has mmdebstrap; then
         :
     elif [ -n "$debian" ]; then
         need "$mmdebstrap" "to create a minimal Debian container"
-    elif ! docker image inspect "$(image)" >/dev/null 2>&1 && ! registry_answers; then
-        need "$mmdebstrap" "to build the machine image from Debian packages, because no container registry is reachable"
+    elif ! docker image inspect "$(image)" >/dev/null 2>&1 && ! pull_base; then
+        need "$mmdebstrap" "to build the machine image from Debian packages, because $base cannot be pulled"
     fi
     if [ -n "$tests$maven" ] && ! has mvn; then need maven "to resolve plugins and other Kafka releases"; fi
     if [ -n "$tests$spark" ] && ! new_javac; then need "$(jdk)" "to compile the Spark job"; fi
@@ -280,8 +285,8 @@ run_engine() {
         # Start dockerd in a new session so that it outlives this terminal. Close
         # file descriptor 9 so that it does not inherit this script's lock.
         # shellcheck disable=SC2016 # expanded by the inner shell
-        dockerd=$($as_root sh -c 'rm -f "$2"; setsid nohup dockerd --group "$3" --pidfile "$2" >>"$1" 2>&1 </dev/null 9>&- & echo $!' \
-            sh "$dockerd_log" "$dockerd_pid" "$(id -gn)")
+        dockerd=$($as_root sh -c 'rm -f "$2"; setsid nohup dockerd --pidfile "$2" >>"$1" 2>&1 </dev/null 9>&- & echo $!' \
+            sh "$dockerd_log" "$dockerd_pid")
     fi
     deadline=$(($(date +%s) + engine_timeout))
     until grant_socket && engine_answers; do
@@ -292,10 +297,14 @@ run_engine() {
     done
 }
 
+grant_text() { echo "add $(id -un) to the group docker and make that user the owner of $socket, which is equivalent to root access"; }
+
 # grant_socket gives this user access to an engine that this script has installed or started. The group applies only
 # from the next login, so the user also becomes the socket's owner, until the socket is recreated.
 grant_socket() {
     socket_is_denied || return 0
+    echo "about to $(grant_text)"
+    logged $as_root groupadd --force --system docker
     logged $as_root usermod -aG docker "$(id -un)"
     logged $as_root chown "$(id -un)" "$socket"
 }

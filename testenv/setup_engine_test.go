@@ -46,6 +46,22 @@ func TestSetup_ShowsEngineError(t *testing.T) {
 	}
 }
 
+func TestSetup_KeepsDefaultGroupOfSocket(t *testing.T) {
+	if _, _, calls := hostWithBrokenEngine(t).setup(); !strings.Contains(calls, "\ndockerd ") || strings.Contains(calls, "--group") {
+		t.Errorf("got %q, want a start of dockerd without --group", calls)
+	}
+}
+
+func TestSetup_LetsPullDecide(t *testing.T) {
+	for working, want := range map[string]string{"pull": "all prerequisites for weir are installed", "manifest": "debian:bookworm-slim cannot be pulled"} {
+		c := newFakeHost(t)
+		c.stub("docker", `[ "$1" = info ] || [ "$1" = `+working+` ]`)
+		if output, _, _ := c.setup(); !strings.Contains(output, want) {
+			t.Errorf("if only docker %s works: got %q, want %q", working, output, want)
+		}
+	}
+}
+
 func TestMake_RunsUnitTestsWithoutEngine(t *testing.T) {
 	for target, wantOK := range map[string]bool{"unit": true, "test": false} {
 		c := hostWithBrokenEngine(t)
@@ -79,7 +95,7 @@ mkdir /home/dev/testenv; cd /home/dev/testenv
 stub progress.sh; stub setup.sh "$0"
 su dev -c './setup.sh && docker info'
 id -nG dev`, string(script))
-	if err != nil || !strings.Contains(out, "dev docker") {
-		t.Errorf("got %q, %v; want access in the same session, and the group docker for later ones", out, err)
+	if err != nil || !strings.Contains(out, "dev docker") || !strings.Contains(out, "about to add dev to the group docker") {
+		t.Errorf("got %q, %v; want an announcement, access in the same session, and the group docker for later ones", out, err)
 	}
 }

@@ -138,7 +138,8 @@ func TestSetup_CheckListsMissingPackages(t *testing.T) {
 	output, ok, calls := c.setup("--check")
 	want := `weir would install these missing prerequisites:
   docker.io iptables: the distribution's Docker engine
-  start the Docker engine and give somebody access to it, which is equivalent to root access
+  start the Docker engine; with systemd, also at every boot
+  add somebody to the group docker and make that user the owner of ` + c.bin + `/docker.sock, which is equivalent to root access
   mmdebstrap debian-archive-keyring uidmap: to build the machine image from Debian packages, if no container registry is reachable
 `
 	if !ok || output != want {
