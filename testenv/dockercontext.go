@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/moby/moby/client"
 )
@@ -19,7 +20,7 @@ func contextVariables(getenv func(string) string) (map[string]string, error) {
 	_ = readJSON(filepath.Join(dir, "config.json"), &config) // the CLI also continues without it
 	name := cmp.Or(getenv("DOCKER_CONTEXT"), config.CurrentContext, "default")
 	if name == "default" || getenv(client.EnvOverrideHost) != "" {
-		return nil, nil
+		return defaultTLSFiles(getenv, dir), nil
 	}
 	var meta struct {
 		Endpoints map[string]struct {
@@ -40,6 +41,14 @@ func contextVariables(getenv func(string) string) (map[string]string, error) {
 		}
 	}
 	return variables, nil
+}
+
+// defaultTLSFiles selects the files in Docker's configuration directory. The CLI defaults to them, but the client library does not.
+func defaultTLSFiles(getenv func(string) string, dir string) map[string]string {
+	if getenv(client.EnvTLSVerify) == "" || getenv(client.EnvOverrideCertPath) != "" || !strings.HasPrefix(getenv(client.EnvOverrideHost), "tcp:") {
+		return nil
+	}
+	return map[string]string{client.EnvOverrideCertPath: dir}
 }
 
 func readJSON(path string, into any) error {

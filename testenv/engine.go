@@ -62,6 +62,9 @@ func open(ctx context.Context) (*engine, error) {
 	if err := configureTestcontainers(); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNoEngine, err)
 	}
+	if err := checkTLSFiles(); err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrNoEngine, err)
+	}
 	tc, err := testcontainers.NewDockerProvider(
 		testcontainers.WithLogger(tclog.NewNoopLogger()), testcontainers.WithDefaultBridgeNetwork(testcontainers.Bridge))
 	if err != nil {
@@ -75,6 +78,15 @@ func open(ctx context.Context) (*engine, error) {
 		return nil, fmt.Errorf("%w: %w", ErrNoEngine, err)
 	}
 	return &engine{tc: tc, api: tc.Client(), info: info.Info}, nil
+}
+
+// checkTLSFiles reports unusable files in DOCKER_CERT_PATH, which testcontainers would report as a missing engine.
+func checkTLSFiles() error {
+	c, err := client.New(client.WithTLSClientConfigFromEnv())
+	if err != nil {
+		return err
+	}
+	return c.Close()
 }
 
 // checkSelected returns an error if testcontainers has fallen back to another engine than the selected one.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/moby/moby/api/pkg/authconfig"
+	"github.com/moby/moby/api/types/registry"
 	"github.com/moby/moby/client"
 	"github.com/testcontainers/testcontainers-go"
 
@@ -40,7 +41,11 @@ func (e *engine) ensureBase(ctx context.Context, base string, progress func(stri
 		return err
 	}
 	report(progress, "pulling %s", base)
-	err := e.pull(ctx, base)
+	credentials, err := credentialsFor(base)
+	if err != nil {
+		report(progress, "cannot read the registry's credentials, so the pull is anonymous: %v", err)
+	}
+	err = e.pull(ctx, base, credentials)
 	if err == nil {
 		return nil
 	}
@@ -50,9 +55,7 @@ func (e *engine) ensureBase(ctx context.Context, base string, progress func(stri
 	return fmt.Errorf("cannot pull %s: %w", base, err)
 }
 
-// pull uses the credentials from docker login.
-func (e *engine) pull(ctx context.Context, image string) error {
-	_, credentials, _ := testcontainers.DockerImageAuth(ctx, image) // without any, the pull is anonymous
+func (e *engine) pull(ctx context.Context, image string, credentials registry.AuthConfig) error {
 	auth, err := authconfig.Encode(credentials)
 	if err != nil {
 		return err

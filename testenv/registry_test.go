@@ -25,14 +25,24 @@ func TestEnsureImage_PullsBaseFromMirrorWithLogin(t *testing.T) {
 	}))
 	defer mirror.Close()
 	host, config := mirror.Listener.Addr().String(), t.TempDir()
-	if err := os.WriteFile(config+"/config.json", fmt.Appendf(nil, `{"auths": {%q: {"auth": "c2hvcDpzZWNyZXQ="}}}`, host), 0o600); err != nil {
+	if err := os.WriteFile(config+"/docker-credential-cloud", []byte("#!/bin/sh\necho the session has expired; exit 1\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(testContext(t), os.Args[0])
-	cmd.Env = append(os.Environ(), buildOnly+"=-mirrored", "PATH=", "DOCKER_CONFIG="+config, "TESTCONTAINERS_HUB_IMAGE_NAME_PREFIX="+host+"/hub/")
-	out, err := cmd.CombinedOutput()
-	if want := "cannot pull " + host + "/hub/debian:bookworm-slim: " + errRateLimit.Error(); !strings.Contains(string(out), want) {
-		t.Errorf("got %q, %v, want %q", out, err, want)
+	authenticated := "cannot pull " + host + "/hub/debian:bookworm-slim: " + errRateLimit.Error()
+	for _, c := range []struct{ login, failingHelper, want string }{
+		{host, "registry.example", authenticated},
+		{"https://" + host + "/v1/", "registry.example", authenticated},
+		{host, host, "the session has expired"},
+	} {
+		text := fmt.Appendf(nil, `{"auths": {%q: {"auth": "c2hvcDpzZWNyZXQ="}}, "credHelpers": {%q: "cloud"}}`, c.login, c.failingHelper)
+		if err := os.WriteFile(config+"/config.json", text, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		cmd := exec.CommandContext(testContext(t), os.Args[0])
+		cmd.Env = append(os.Environ(), buildOnly+"=-mirrored", "PATH="+config, "DOCKER_CONFIG="+config, "TESTCONTAINERS_HUB_IMAGE_NAME_PREFIX="+host+"/hub/")
+		if out, err := cmd.CombinedOutput(); !strings.Contains(string(out), c.want) {
+			t.Errorf("%s: got %q, %v, want %q", text, out, err, c.want)
+		}
 	}
 }
 
@@ -42,7 +52,7 @@ const buildOnly = "WEIR_TEST_BUILD"
 func buildWithSuffix(ctx context.Context, suffix string) error {
 	e, err := open(ctx)
 	if err == nil {
-		_, err = e.ensureImage(ctx, distribution{suffix: suffix, base: debian.base}, nil)
+		_, err = e.ensureImage(ctx, distribution{suffix: suffix, base: debian.base}, func(line string) { fmt.Println(line) })
 	}
 	return err
 }
