@@ -77,6 +77,9 @@ type Lease = containers.Lease
 // LeaseSpec describes the cluster that a [Lease] reserves.
 type LeaseSpec = containers.LeaseSpec
 
+// ComposeProjects selects the containers that a [Lease] reconnects.
+type ComposeProjects = containers.ComposeProjects
+
 // AcquireLease returns a [ForeignError] if the name or the subnet is in use. It builds the image like [PrepareImage].
 func AcquireLease(ctx context.Context, s LeaseSpec, report func(string)) (*Lease, error) {
 	return containers.AcquireLease(ctx, s, report)

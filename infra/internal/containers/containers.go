@@ -137,6 +137,9 @@ type Lease = testenv.Lease
 // LeaseSpec describes the cluster that a [Lease] reserves.
 type LeaseSpec = testenv.LeaseSpec
 
+// ComposeProjects selects the containers that a lease reconnects.
+type ComposeProjects = testenv.ComposeProjects
+
 // AcquireLease returns a [ForeignError] if the name or the subnet is in use. It builds the image like [PrepareImage].
 func AcquireLease(ctx context.Context, s LeaseSpec, report func(string)) (*Lease, error) {
 	return testenv.AcquireLease(ctx, s, report)

@@ -18,6 +18,7 @@ import (
 	"weir/ops/internal/tests/keeper"
 	"weir/ops/internal/tests/temporary"
 	"weir/ops/internal/ui"
+	"weir/provision/message/hint"
 )
 
 // cleanupGrace is how long the command has to clean up after it is interrupted. A second Ctrl-C still reaches
@@ -31,11 +32,13 @@ const signalDelay = 100 * time.Millisecond
 func (a commands) testCommand() *cobra.Command {
 	var o keeper.Options
 	var isKeeper bool
+	var setupCode uint8
 	c := &cobra.Command{
 		Use:   "test [flags] -- COMMAND...",
 		Short: "Run a command against a temporary Kafka cluster in containers",
 		Long: `Start a Kafka cluster in containers on this host, run a command, and remove the cluster whether or
-not the command succeeds. The exit status is that of the command.
+not the command succeeds. The exit status is that of the command. If the cluster does not start, it
+is 1 or 2, unless --setup-exit-code names a status that the command does not use.
 
 The command receives the connection details in environment variables. KAFKA_BOOTSTRAP_SERVERS lists
 the broker addresses, and KAFKA_CLIENT_PROPERTIES is the path of a properties file for Java clients.
@@ -76,7 +79,7 @@ Ctrl-C interrupts the command. The cluster keeps running until the command has c
 				return err
 			}
 			o.Say = a.Console.Note
-			return a.test(c.Context(), o, args)
+			return a.test(c.Context(), o, args, exit.Code(setupCode))
 		},
 	}
 	c.Flags().SetInterspersed(false) // flags after the command belong to the command
@@ -86,6 +89,7 @@ Ctrl-C interrupts the command. The cluster keeps running until the command has c
 	c.Flags().StringVar(&o.User, "user", "", "require SASL/SCRAM over TLS, and create a user with this `name`; with --like or --include, select a declared user")
 	c.Flags().StringVar(&o.Like, "like", "", "copy the Kafka version, topics, users, ACLs and client-visible settings of this `stack`, given by name or as a file")
 	c.Flags().StringArrayVar(&o.Include, "include", nil, "create the topics and users of this team `file`; can be repeated")
+	c.Flags().Uint8Var(&setupCode, "setup-exit-code", 0, "exit with this `status`, from 1 to 255, if the cluster does not start")
 	c.Flags().BoolVar(&isKeeper, keeper.Flag, false, "")
 	_ = c.Flags().MarkHidden(keeper.Flag)
 	c.Flags().StringToStringVar(&o.Config, "config", nil, "broker settings as `name=value` pairs")
@@ -93,7 +97,7 @@ Ctrl-C interrupts the command. The cluster keeps running until the command has c
 	return c
 }
 
-func (a commands) test(ctx context.Context, o keeper.Options, command []string) error {
+func (a commands) test(ctx context.Context, o keeper.Options, command []string, setupCode exit.Code) error {
 	path, err := exec.LookPath(command[0])
 	if err != nil {
 		return exit.Usage(err)
@@ -105,7 +109,7 @@ func (a commands) test(ctx context.Context, o keeper.Options, command []string) 
 	began := time.Now()
 	process, cluster, err := keeper.Start(ctx, self, o, false, "--slow="+a.TimeoutFactor)
 	if err != nil {
-		return err
+		return a.setupFailed(err, setupCode)
 	}
 	defer func() {
 		if err := process.Close(); err != nil {
@@ -117,6 +121,16 @@ func (a commands) test(ctx context.Context, o keeper.Options, command []string) 
 		fmt.Fprint(a.Console.Err, process.Report(ctx, keeper.Denials))
 	}
 	return err
+}
+
+// setupFailed reports that the cluster did not start. A code of 0 keeps the error's usual exit code.
+func (a commands) setupFailed(err error, code exit.Code) error {
+	a.Console.Note("the test cluster did not start, so the command did not run")
+	if code == exit.OK {
+		return err
+	}
+	a.Console.Fail(hint.Message(err))
+	return code
 }
 
 // run runs a command to completion and returns its exit code as an error. Canceling ctx interrupts the command.

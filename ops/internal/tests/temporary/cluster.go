@@ -48,6 +48,7 @@ func start(ctx context.Context, first keeper.Request, routes func() (subnet.Rout
 		return c, errors.Join(err, removeDirectory(c.directory))
 	}
 	c.Name, c.Dir, c.User, c.Sources = c.slot.name, c.directory.Name(), d.user, d.sources
+	c.slot.reconnectCompose(ctx, o.Say)
 	pack, err := fetch()
 	if err == nil {
 		err = c.slot.loadCache(ctx, d.Kafka.Version, pack)

@@ -6,21 +6,24 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"os"
 	"syscall"
 
 	"weir/infra/stack"
 	"weir/ops/internal/subnet"
 	"weir/ops/internal/tests/keeper"
+	"weir/provision/message/hint"
 	"weir/provision/release"
 )
 
 // Test clusters are numbered. Each number has a stack name and a subnet, usually 172.30.NUMBER.0/24.
 const (
+	namePrefix  = "test-"
 	firstNumber = 200
 	lastNumber  = 249
 )
 
-var errNoSubnet = errors.New("every candidate subnet overlaps a network of this host")
+var errNoSubnet = hint.Wrap(errors.New("every candidate subnet overlaps a network of this host"), subnet.RangeHint)
 
 // slot holds the resources of one number.
 type slot struct {
@@ -47,7 +50,7 @@ func reserve(ctx context.Context, routes func() (subnet.Routing, error), dir str
 	r.InterfaceAddrs = nil // every existing container network belongs to something else
 	spec := stack.LeaseSpec{Project: dir, Shared: release.Shared(), Outlives: first.Outlives}
 	for number := firstNumber; number <= lastNumber; number++ {
-		s := slot{name: fmt.Sprint("test-", number), subnet: netip.MustParsePrefix(fmt.Sprintf("172.30.%d.0/24", number))}
+		s := slot{name: fmt.Sprint(namePrefix, number), subnet: netip.MustParsePrefix(fmt.Sprintf("172.30.%d.0/24", number))}
 		if err = s.occupy(ctx, r, spec, say); !inUse(err) {
 			return s, err
 		}
@@ -71,6 +74,17 @@ func (s *slot) occupy(ctx context.Context, r subnet.Routing, spec stack.LeaseSpe
 		return errors.Join(err, s.lease.Release(ctx))
 	}
 	return nil
+}
+
+// reconnectCompose lets docker compose up reuse the containers of an earlier run in this directory.
+func (s slot) reconnectCompose(ctx context.Context, say func(string)) {
+	dir, err := os.Getwd()
+	if err == nil {
+		err = s.lease.Reconnect(ctx, stack.ComposeProjects{Dir: dir, Name: os.Getenv("COMPOSE_PROJECT_NAME"), StackPrefix: namePrefix})
+	}
+	if err != nil {
+		say("cannot reconnect the Compose containers of an earlier run, so pass --force-recreate to docker compose up: " + err.Error())
+	}
 }
 
 // forward also covers the machines that a test may add with ops up.
