@@ -47,7 +47,7 @@ func (d *day) actAsApplication() {
 }
 
 func (d *day) importTopic(name string) {
-	line := fmt.Sprintf("pulumi import weir:index:Topic %s %[1]s --protect=false --generate-code=false --yes --skip-preview", name)
+	line := fmt.Sprintf("pulumi import weir:index:Topic %s %[1]s --protect=false --yes --skip-preview", name)
 	if d.perform(step{line: line + inApplication, routine: true}).code == 0 {
 		clear(d.application.owned.topics[name])
 	}

@@ -3,10 +3,14 @@ package main
 import (
 	"context"
 	"fmt"
+	"go/version"
 	"io"
+	"maps"
 	"os/exec"
+	"slices"
 	"strings"
 
+	"github.com/pulumi/pulumi/sdk/v3/go/common/util/executable"
 	pulumirpc "github.com/pulumi/pulumi/sdk/v3/proto/go"
 	"google.golang.org/protobuf/types/known/emptypb"
 )
@@ -18,6 +22,8 @@ type host struct {
 
 	engine string // address of the engine, passed on to programs
 	builds string // output directory for built programs
+	// otherLanguage is true if a test has installed this program as the launcher for another language.
+	otherLanguage bool
 
 	stdout, stderr io.Writer
 
@@ -31,22 +37,45 @@ func (h *host) GetPluginInfo(context.Context, *emptypb.Empty) (*pulumirpc.Plugin
 }
 
 // GetRequiredPackages returns no packages. The engine locates the provider through Pulumi.yaml when the program
-// registers its first resource.
-func (h *host) GetRequiredPackages(context.Context, *pulumirpc.GetRequiredPackagesRequest) (*pulumirpc.GetRequiredPackagesResponse, error) {
-	return &pulumirpc.GetRequiredPackagesResponse{}, nil
-}
-
-// About returns the path and version of the Go toolchain that builds programs.
-func (h *host) About(ctx context.Context, _ *pulumirpc.AboutRequest) (*pulumirpc.AboutResponse, error) {
-	path, err := exec.LookPath("go")
+// registers its first resource. Like the official host, it needs Go even for a prebuilt binary.
+func (h *host) GetRequiredPackages(ctx context.Context, _ *pulumirpc.GetRequiredPackagesRequest) (*pulumirpc.GetRequiredPackagesResponse, error) {
+	if h.otherLanguage {
+		return &pulumirpc.GetRequiredPackagesResponse{}, nil
+	}
+	about, err := h.About(ctx, nil)
 	if err != nil {
 		return nil, err
 	}
-	version, err := exec.CommandContext(ctx, path, "env", "GOVERSION").Output()
-	if err != nil {
-		return nil, fmt.Errorf("go env GOVERSION: %w", err)
+	if words := strings.Fields(about.Version); len(words) < 3 || version.Compare(words[2], minGo) < 0 {
+		return nil, fmt.Errorf("found %q, but Pulumi needs %s or newer", about.Version, minGo)
 	}
-	return &pulumirpc.AboutResponse{Executable: path, Version: strings.TrimSpace(string(version))}, nil
+	return &pulumirpc.GetRequiredPackagesResponse{}, nil
+}
+
+// minGo is the oldest version that the official host accepts.
+const minGo = "go1.14"
+
+// About returns the path and version of the Go toolchain that builds programs.
+func (h *host) About(ctx context.Context, _ *pulumirpc.AboutRequest) (*pulumirpc.AboutResponse, error) {
+	path, err := executable.FindExecutable("go")
+	if err != nil {
+		return nil, err
+	}
+	out, err := exec.CommandContext(ctx, path, "version").Output()
+	if err != nil {
+		return nil, fmt.Errorf("go version: %w", err)
+	}
+	return &pulumirpc.AboutResponse{Executable: path, Version: strings.TrimSpace(string(out))}, nil
+}
+
+// GenerateProgram returns the imported resources' inputs as a comment. pulumi import calls it after it has changed the state, so
+// an error would fail a successful import. Pulumi's code generator would take longer to compile than the rest of this program.
+func (h *host) GenerateProgram(_ context.Context, req *pulumirpc.GenerateProgramRequest) (*pulumirpc.GenerateProgramResponse, error) {
+	text := "// Only Pulumi's own language host generates code. Declare these resources in your program:\n"
+	for _, name := range slices.Sorted(maps.Keys(req.GetSource())) {
+		text += "// " + strings.ReplaceAll(strings.TrimSpace(req.Source[name]), "\n", "\n// ") + "\n"
+	}
+	return &pulumirpc.GenerateProgramResponse{Source: map[string][]byte{"main.go": []byte(text)}}, nil
 }
 
 // Run runs the project's program to completion. It returns an error if the program cannot be built or started.

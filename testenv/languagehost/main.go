@@ -1,5 +1,5 @@
 // Command languagehost lets the Pulumi CLI run Go programs when Pulumi's own language host is not installed. It
-// implements the subset of the protocol that `preview`, `up`, `refresh` and `destroy` use.
+// implements the subset of the protocol that `preview`, `up`, `refresh`, `import` and `destroy` use.
 //
 // A full Pulumi installation includes pulumi-language-go, which should be preferred. However, it is not
 // published as a Go module, so a CLI built from its module lacks it. The end-to-end tests build this program
@@ -11,7 +11,7 @@
 // seconds of linking.
 //
 // It does not support `pulumi new`, `install`, `convert` or `package`, plugins and policies written in Go,
-// debuggers, or discovering a program's required plugins. Pulumi.yaml lists the one plugin that weir's program
+// debuggers, code generation, the option `buildTarget`, or discovering a program's required plugins. Pulumi.yaml lists the one plugin that weir's program
 // needs.
 package main
 
@@ -23,6 +23,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"time"
 
@@ -61,6 +62,7 @@ func serve(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 		return err
 	}
 	h := &host{engine: engine, builds: filepath.Dir(self), stdout: stdout, stderr: stderr}
+	h.otherLanguage = slices.Contains([]string{"pulumi-language-nodejs", "pulumi-language-python"}, filepath.Base(self))
 	h.running, h.end = context.WithCancel(ctx)
 	defer h.end()
 	ended := make(chan bool)

@@ -60,11 +60,20 @@ func TestServe_HandlesCLIRequests(t *testing.T) {
 	if packages, err := client.GetRequiredPackages(ctx, &pulumirpc.GetRequiredPackagesRequest{}); err != nil || len(packages.Packages) > 0 {
 		t.Errorf("GetRequiredPackages: %v, %v; want none", packages, err)
 	}
-	if about, err := client.About(ctx, &pulumirpc.AboutRequest{}); err != nil || !strings.HasPrefix(about.Version, "go1.") {
+	if about, err := client.About(ctx, &pulumirpc.AboutRequest{}); err != nil || !strings.HasPrefix(about.Version, "go version go1.") {
 		t.Errorf("About: %v, %v; want Go's version", about, err)
 	}
 	if res, err := client.Run(ctx, script(t, "exit 32")); err != nil || !res.Bail {
 		t.Errorf("Run: %v, %v; want bail", res, err)
+	}
+	imported := &pulumirpc.GenerateProgramRequest{Source: map[string]string{"a.pp": "resource orders {\n}"}}
+	if res, err := client.GenerateProgram(ctx, imported); err != nil || !strings.Contains(string(res.Source["main.go"]), "// resource orders {\n// }") {
+		t.Errorf("GenerateProgram: got %v, %v; want the resource in a comment", res, err)
+	}
+	t.Setenv("PATH", "")
+	t.Setenv("GOPATH", "")
+	if _, err := client.GetRequiredPackages(ctx, &pulumirpc.GetRequiredPackagesRequest{}); err == nil {
+		t.Error("GetRequiredPackages: got no error without Go, want one")
 	}
 	if _, err := client.Template(ctx, &pulumirpc.TemplateRequest{}); status.Code(err) != codes.Unimplemented {
 		t.Errorf("Template: got %v, want that it is not implemented", err)

@@ -10,9 +10,11 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/pulumi/pulumi/sdk/v3/go/common/constant"
+	"github.com/pulumi/pulumi/sdk/v3/go/common/util/executable"
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 	pulumirpc "github.com/pulumi/pulumi/sdk/v3/proto/go"
 )
@@ -24,8 +26,18 @@ const exitGrace = 5 * time.Second
 // program returns the executable to run: the runtime's `binary` option if set, or else a build of the program's
 // directory. Each directory has its own output file, so rebuilding an unchanged program is nearly instant.
 func (h *host) program(ctx context.Context, info *pulumirpc.ProgramInfo) (string, error) {
-	if binary := info.GetOptions().GetFields()["binary"].GetStringValue(); binary != "" {
-		path, err := exec.LookPath(binary)
+	options := info.GetOptions().AsMap()
+	for name, value := range options {
+		if _, isString := value.(string); !isString && (name == "binary" || name == "buildTarget") {
+			return "", fmt.Errorf("runtime.options.%s in Pulumi.yaml must be a string", name)
+		}
+	}
+	binary, _ := options["binary"].(string)
+	if target, _ := options["buildTarget"].(string); target != "" && binary != "" {
+		return "", errors.New("runtime.options in Pulumi.yaml has both binary and buildTarget")
+	}
+	if binary != "" {
+		path, err := executable.FindExecutable(binary)
 		if err != nil {
 			return "", fmt.Errorf("resolve runtime.options.binary in Pulumi.yaml: %w", err)
 		}
@@ -33,7 +45,7 @@ func (h *host) program(ctx context.Context, info *pulumirpc.ProgramInfo) (string
 	}
 	dir := info.GetProgramDirectory()
 	path := filepath.Join(h.builds, fmt.Sprintf("program-%x", sha256.Sum256([]byte(dir))))
-	build := exec.CommandContext(ctx, "go", "build", "-o", path, ".")
+	build := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-trimpath", "-ldflags", "-s -w", "-o", path, ".")
 	build.Dir = dir
 	if out, err := build.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("go build in %s: %w\n%s", dir, err, out)
@@ -48,7 +60,7 @@ func (h *host) run(ctx context.Context, path string, req *pulumirpc.RunRequest) 
 	if err != nil {
 		return nil, err
 	}
-	cmd := exec.CommandContext(ctx, path, req.GetArgs()...)
+	cmd := exec.CommandContext(ctx, path)
 	cmd.Dir, cmd.Env = req.GetPwd(), environ
 	cmd.Stdout, cmd.Stderr = h.stdout, h.stderr
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
@@ -72,7 +84,7 @@ func environment(base []string, engine string, req *pulumirpc.RunRequest) ([]str
 	if err != nil {
 		return nil, fmt.Errorf("encode the configuration: %w", err)
 	}
-	secret, err := json.Marshal(req.GetConfigSecretKeys())
+	secret, err := json.Marshal(append([]string{}, req.GetConfigSecretKeys()...))
 	if err != nil {
 		return nil, fmt.Errorf("encode the secret configuration keys: %w", err)
 	}
@@ -82,14 +94,16 @@ func environment(base []string, engine string, req *pulumirpc.RunRequest) ([]str
 		{pulumi.EnvProject, req.GetProject()},
 		{pulumi.EnvPulumiRootDirectory, req.GetInfo().GetRootDirectory()},
 		{pulumi.EnvStack, req.GetStack()},
-		{pulumi.EnvConfig, string(config)},
+		{pulumi.EnvConfig, strings.TrimPrefix(string(config), "null")},
 		{pulumi.EnvConfigSecretKeys, string(secret)},
 		{pulumi.EnvDryRun, strconv.FormatBool(req.GetDryRun())},
 		{pulumi.EnvParallel, strconv.Itoa(int(req.GetParallel()))},
 		{pulumi.EnvMonitor, req.GetMonitorAddress()},
 		{pulumi.EnvEngine, engine},
 	} {
-		environ = append(environ, v[0]+"="+v[1])
+		if v[1] != "" { // the official host lets the program inherit such a variable
+			environ = append(environ, v[0]+"="+v[1])
+		}
 	}
 	return environ, nil
 }

@@ -98,6 +98,16 @@ func TestRun_MissingBinary(t *testing.T) {
 	}
 }
 
+func TestRun_RejectsInvalidOptions(t *testing.T) {
+	for name, value := range map[string]*structpb.Value{"binary": structpb.NewBoolValue(true), "buildTarget": structpb.NewStringValue("out")} {
+		req := script(t, "")
+		req.Info.Options.Fields[name] = value
+		if _, err := newHost(t, io.Discard).Run(t.Context(), req); err == nil || !strings.Contains(err.Error(), name) {
+			t.Errorf("got %v, want an error that names %s", err, name)
+		}
+	}
+}
+
 func TestRun_RebuildsChangedProgram(t *testing.T) {
 	dir := t.TempDir()
 	write := func(name, text string) {

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/pulumi/pulumi/sdk/v3/go/common/util/executable"
+
 	"weir/infra/stack"
 	"weir/ops/internal/drive/state"
 	"weir/ops/internal/drive/statestore"
@@ -74,6 +76,13 @@ func (p Project) ours(r state.Resource) bool {
 		trace = append(trace, frame.SourcePosition)
 	}
 	return stack.Declared(trace)
+}
+
+// LacksGo reports whether the Pulumi CLI cannot run the project's program, because Pulumi's language host does not find Go. That host
+// needs it even for a prebuilt binary (GetRequiredPackages in pulumi-language-go 3.256.0).
+func (p Project) LacksGo() bool {
+	_, err := executable.FindExecutable("go")
+	return err != nil && p.inGo()
 }
 
 // inGo reports whether the project uses the Go runtime, as weir's program does.

@@ -9,6 +9,7 @@ import (
 	"weir/ops/internal/app"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
+	"weir/provision/message/hint"
 	"weir/provision/remote"
 )
 
@@ -40,6 +41,9 @@ func (a commands) envCommand() *cobra.Command {
 			// The pulumi CLI creates neither the directory nor the passphrase.
 			if err := p.Prepare(); err != nil {
 				return err
+			}
+			if p.LacksGo() {
+				a.Console.Warn("the Pulumi CLI needs Go for this project, but go is not on the PATH\n" + hint.Line("install Go (go.dev/doc/install), or use `ops up`, which does not need it"))
 			}
 			// A passphrase exported for another project would take precedence over our passphrase file.
 			fmt.Fprintln(a.Console.Out, "unset PULUMI_CONFIG_PASSPHRASE")
