@@ -48,6 +48,9 @@ func (a *App) RecordedFacts(c inventory.Cluster) procedure.Facts {
 	}
 	if f.Update != nil && !f.Update.Repair && a.SelectsClusterResource() {
 		f.Up = "pulumi up"
+		if len(saved.Pending) > 0 {
+			f.Unlock = "pulumi cancel --stack " + a.Stack
+		}
 	}
 	if r := saved.CARotation(c, ""); r != nil {
 		f.Rotation = &procedure.Rotation{Next: r.Next}

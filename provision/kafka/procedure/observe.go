@@ -42,6 +42,8 @@ type Facts struct {
 	Rotation *Rotation
 	// Up is the command that applies the declaration, formatted for messages. It defaults to `ops up`.
 	Up string
+	// Unlock is the command that removes the lock of a killed update, or "" if Up needs none.
+	Unlock string
 }
 
 // Attempt is an update that was interrupted, failed or skipped some machines.
@@ -196,6 +198,9 @@ func (o Observation) Node(id int32) (machine string, by Unfinished, found bool) 
 // updating returns the procedures of the unfinished update. There is at least one.
 func (f Facts) updating() (all []Unfinished) {
 	next := "to finish it, run " + f.Up
+	if f.Unlock != "" {
+		next += "; if a killed run has left the stack locked, run " + f.Unlock + " first"
+	}
 	var rest []string
 	if len(f.Update.Layouts) > 0 {
 		target, earlier := f.Update.Layouts[0], slices.Clone(f.Update.Layouts[1:])

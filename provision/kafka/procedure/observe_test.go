@@ -72,6 +72,7 @@ func TestObserve(t *testing.T) {
 		{"finalization", Facts{Applied: dualWrite, Update: &Attempt{Layouts: []Layout{same}}}, []Kind{Migration}, "finalization of the migration"},
 		{"adoption", Facts{Applied: combined(), Update: &Attempt{Layouts: []Layout{same}, Adopts: true}}, []Kind{Adoption}, "the adoption has not finished"},
 		{"deferred machine", Facts{Applied: combined(), Update: &Attempt{Deferred: []string{"m2"}}}, []Kind{Update}, "1. apply the deferred changes to m2"},
+		{"killed Pulumi CLI", Facts{Update: &Attempt{}, Up: "pulumi up", Unlock: "pulumi cancel"}, []Kind{Update}, "run pulumi cancel first"},
 		{"Pulumi program", Facts{Update: &Attempt{}, Up: "pulumi up"}, []Kind{Update}, "run pulumi up"},
 		{"CA rotation", Facts{Applied: combined(), Rotation: &Rotation{Completed: 1, Next: "reissue"}}, []Kind{CARotation}, "1. reissue the certificates\n  2. drop the old CA\nhint: reissue"},
 		{"recovery during a role change", Facts{Applied: combined(), Update: &Attempt{Layouts: []Layout{edited(dedicated)}}, Recovery: "ops quorum recover --lost m2"},
