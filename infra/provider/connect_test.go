@@ -142,3 +142,22 @@ func TestReplacedWorkers(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+func TestConnectors_PreviewWithUnknownInput(t *testing.T) {
+	env := &Env{Driver: PulumiCLI, CLI: plainCLI}
+	server := serveEnv(t.Context(), t, env)
+	for _, key := range []string{"workers", "brokers", "connectors", "mirrors", "plugins", "secrets"} {
+		t.Run(key, func(t *testing.T) {
+			inputs := connectorsInputs(object{"db": text("one")})
+			applied := mustCheck(t, "Connectors", inputs, property.Map{})
+			inputs[key] = property.New(property.Computed)
+			next := mustCheck(t, "Connectors", inputs, applied)
+			if _, err := server.Create(p.CreateRequest{Urn: urn("Connectors"), Properties: next, DryRun: true}); err != nil {
+				t.Errorf("creation: got %v, want a preview", err)
+			}
+			if _, err := server.Update(p.UpdateRequest{ID: "it", Urn: urn("Connectors"), State: applied, OldInputs: applied, Inputs: next, DryRun: true}); err != nil {
+				t.Errorf("update: got %v, want a preview", err)
+			}
+		})
+	}
+}

@@ -68,8 +68,12 @@ func restoreUnknowns(given, checked property.Value) property.Value {
 		return property.WithGoValue(checked, property.Computed)
 	case given.IsMap() && checked.IsMap():
 		m := checked.AsMap()
-		for key, v := range m.All {
-			m = m.Set(key, restoreUnknowns(given.AsMap().Get(key), v))
+		for key, v := range given.AsMap().All {
+			if decoded, found := m.GetOk(key); found {
+				m = m.Set(key, restoreUnknowns(v, decoded))
+			} else if v.IsComputed() { // infer can omit an unknown list, even a required one
+				m = m.Set(key, v)
+			}
 		}
 		return property.WithGoValue(checked, m)
 	case given.IsArray() && checked.IsArray() && given.AsArray().Len() == checked.AsArray().Len():
