@@ -199,7 +199,7 @@ func (c Connectors) Check(ctx context.Context, req infer.CheckRequest) (infer.Ch
 				if at != key || !v.IsMap() {
 					return v
 				}
-				return property.WithGoValue(v, lifecycle.StringifyConfig(v.AsMap()))
+				return property.WithGoValue(v, lifecycle.StringifyConfig(ctx, v.AsMap()))
 			}))
 		}
 	}

@@ -183,7 +183,7 @@ func (t TopicArgs) admin(ctx context.Context, e *Env) (*cluster.Admin, error) {
 
 // Check validates the topic.
 func (t Topic) Check(ctx context.Context, req infer.CheckRequest) (infer.CheckResponse[TopicArgs], error) {
-	a, failures, err := infer.DefaultCheck[TopicArgs](ctx, lifecycle.StringifyConfig(req.NewInputs))
+	a, failures, err := infer.DefaultCheck[TopicArgs](ctx, lifecycle.StringifyConfig(ctx, req.NewInputs))
 	if err == nil && len(failures) == 0 && !req.NewInputs.Get("name").HasComputed() && !req.NewInputs.Get("config").HasComputed() {
 		var problems problem.List
 		problems, err = t.validate(ctx, a, req.NewInputs)

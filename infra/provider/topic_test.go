@@ -252,3 +252,14 @@ func TestTopic_ChecksExpiryInTheCluster(t *testing.T) {
 		})
 	}
 }
+
+func TestTopic_RoundedNumberNeedsQuotes(t *testing.T) {
+	failures := checked(t, "Topic", object{
+		"name": text("t"), "partitions": property.New(1.0), "replicationFactor": property.New(1.0),
+		"config":  property.New(object{"retention.ms": property.New(9223372036854775807.0)}),
+		"brokers": list(property.New(object{"machine": text("m1"), "address": text("127.0.0.1:1"), "connection": connectionAt("127.0.0.1")})),
+	}, property.Map{}).Failures
+	if want := `quote it: "9223372036854775807"`; len(failures) != 1 || !strings.Contains(failures[0].Reason, want) {
+		t.Errorf("got %v, want %s", failures, want)
+	}
+}

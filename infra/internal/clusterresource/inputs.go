@@ -37,7 +37,8 @@ type inputs struct {
 	trustOnFirstUse bool
 	secrets         map[string]string
 
-	problems problem.List
+	// rounded holds warnings.
+	problems, rounded problem.List
 }
 
 // readInputs separates the keys of the stack file from the other inputs. It leaves their validation to the parser.
@@ -82,7 +83,7 @@ func (in *inputs) warnings(machines []config.Machine) (warnings problem.List) {
 		warnings.Add("machines", "%s is not set for %s, so a new VM at the same address would bypass the checks for a replacement; "+
 			"set it to the VM's id, or to any constant for a physical machine (docs/pulumi-cluster.md#replace-a-machine)", InstanceIDKey, strings.Join(names, ", "))
 	}
-	return warnings
+	return append(warnings, in.rounded...)
 }
 
 func (in *inputs) readSecrets(v property.Value) {
@@ -139,6 +140,9 @@ func (in *inputs) plain(path string, v property.Value) any {
 	case v.IsString():
 		return v.AsString()
 	case v.IsNumber():
+		if warning := problem.Rounded(v.AsNumber()); warning != "" {
+			in.rounded.Add(path, "%s", warning)
+		}
 		return v.AsNumber()
 	case v.IsBool():
 		return v.AsBool()

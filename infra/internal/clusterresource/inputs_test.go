@@ -27,3 +27,12 @@ func TestWarnings_NameMachinesWithoutInstanceID(t *testing.T) {
 		t.Errorf("got %v, want one warning about the machine unset", got)
 	}
 }
+
+func TestInputs_WarnOfRoundedNumber(t *testing.T) {
+	for n, want := range map[float64]int{1<<53 - 1: 0, 1<<53 + 1: 1} {
+		in, err := readInputs(property.NewMap(map[string]property.Value{"retention.ms": property.New(n)}))
+		if got := in.warnings(nil); err != nil || len(got) != want {
+			t.Errorf("%f: got %v, %v; want %d warnings", n, got, err, want)
+		}
+	}
+}

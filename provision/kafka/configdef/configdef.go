@@ -277,6 +277,9 @@ func (d definition) parse(value string) (string, error) {
 		return lower, nil
 	case size > 0:
 		n, err := strconv.ParseInt(value, 10, size)
+		if size == 64 && value == strconv.FormatFloat(math.MaxInt64, 'f', -1, 64) { // Pulumi passes numbers as float64
+			return "", fmt.Errorf(`was rounded as a floating-point number; quote it: "%d"`, math.MaxInt64)
+		}
 		if errors.Is(err, strconv.ErrRange) {
 			return "", fmt.Errorf("must be an integer between %d and %d", -1<<(size-1), math.MaxInt64>>(64-size))
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/pulumi/pulumi-go-provider/infer"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
+	"weir/infra/provider/internal/recorder"
 	"weir/provision/machine/systemd"
 	"weir/provision/problem"
 )
@@ -18,7 +19,7 @@ import (
 // engine can diff and display it. If any input is still unknown, the previous value is kept, because an empty
 // input would be displayed as the removal of every file.
 func (l Resource[A, C, S]) Check(ctx context.Context, req infer.CheckRequest) (infer.CheckResponse[A], error) {
-	inputs := preserveHeapSpelling(StringifyConfig(req.NewInputs), req.OldInputs)
+	inputs := preserveHeapSpelling(StringifyConfig(ctx, req.NewInputs), req.OldInputs)
 	unknown := property.New(inputs).HasComputed()
 	for _, key := range append([]string{MachinesKey, RetiredKey}, l.Certified...) {
 		inputs = inputs.Delete(key)
@@ -131,16 +132,19 @@ func preserveHeapSpelling(now, previous property.Map) property.Map {
 
 // StringifyConfig converts the numbers and booleans in the config input to strings. Pulumi YAML programs, like
 // stack files, may use those types for settings.
-func StringifyConfig(inputs property.Map) property.Map {
+func StringifyConfig(ctx context.Context, inputs property.Map) property.Map {
 	const key = "config"
 	given, ok := inputs.GetOk(key)
 	if !ok || !given.IsMap() {
 		return inputs
 	}
 	settings := given.AsMap()
-	for name, v := range settings.All {
+	for name, v := range settings.AllStable {
 		switch {
 		case v.IsNumber():
+			if warning := problem.Rounded(v.AsNumber()); warning != "" {
+				recorder.Warn(ctx, name+" "+warning)
+			}
 			settings = settings.Set(name, property.WithGoValue(v, strconv.FormatFloat(v.AsNumber(), 'f', -1, 64)))
 		case v.IsBool():
 			settings = settings.Set(name, property.WithGoValue(v, strconv.FormatBool(v.AsBool())))
