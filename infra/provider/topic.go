@@ -124,9 +124,11 @@ type TopicState struct {
 	Reassigning *bool `pulumi:"reassigning,optional"`
 	// The ID of the topic's cluster, if the provider's credentials manage it. The topic is never changed or deleted in another cluster.
 	ClusterID *string `pulumi:"clusterId,optional"`
-	// Whether the topic existed before the resource, in which case deleting the resource keeps it. An import, or a change of deleteData
-	// from false to true, clears it.
+	// Whether the topic was created outside this stack. If so, deleting the resource keeps it, and expiring its records needs
+	// $WEIR_EXPIRE_RECORDS. An import, or a change of deleteData from false to true, clears it.
 	Adopted *bool `pulumi:"adopted,optional"`
+	// The ID that Kafka 2.8 and later assign to the topic. A topic with the same name and another ID is adopted.
+	TopicID *string `pulumi:"topicId,optional"`
 }
 
 // TopicShape holds the properties of a topic that can be changed outside of weir.
@@ -219,7 +221,7 @@ func (t Topic) Create(ctx context.Context, req infer.CreateRequest[TopicArgs]) (
 		return res, err
 	}
 	declared := t.declared(ctx, req.Inputs)
-	declared.OnExisting = func(current kafka.Topic) { res.Output.Adopted = t.adopt(ctx, req.Inputs, current) }
+	res.Output.track(ctx, &declared, func(current cluster.ExistingTopic) ownership { return t.adopt(ctx, req.Inputs, current) })
 	if was := update.Predecessor[TopicState](ctx, t.env.update); was.Applied != nil && was.factorEdited(req.Inputs) {
 		declared.Reassigns = t.mayReassign(req.Inputs)
 	}
@@ -239,7 +241,8 @@ func (t Topic) Create(ctx context.Context, req infer.CreateRequest[TopicArgs]) (
 // Update increases the partition count, and changes the topic's configs and replication factor.
 func (t Topic) Update(ctx context.Context, req infer.UpdateRequest[TopicArgs, TopicState]) (infer.UpdateResponse[TopicState], error) {
 	res := infer.UpdateResponse[TopicState]{Output: req.Inputs.applied()}
-	res.Output.Adopted = req.State.ownership().adoptedAfter(ctx, req.Inputs)
+	was := req.State.ownership()
+	res.Output.setOwnership(was.after(req.Inputs))
 	var err error
 	if res.Output.ClusterID, err = t.env.checkClientChange(ctx, req.Inputs, req.State.ClusterID); err != nil {
 		if req.DryRun && req.Inputs.sameAs(req.State.TopicArgs) { // the diff has warned
@@ -250,11 +253,14 @@ func (t Topic) Update(ctx context.Context, req infer.UpdateRequest[TopicArgs, To
 	declared := t.declared(ctx, req.Inputs)
 	declared.Applied = new(cmp.Or(req.State.Applied, req.State.shape()).topic(req.Inputs.Name))
 	declared.RequireConfirmation = declared.RequireConfirmation || value(req.State.RequireConfirmation) // one edit cannot also lift the protection
+	declared.Adopted = was.Adopted
+	res.Output.track(ctx, &declared, func(current cluster.ExistingTopic) ownership { return was.observe(ctx, current) })
 	edited := req.State.factorEdited(req.Inputs)
 	if edited {
 		declared.Reassigns = t.mayReassign(req.Inputs)
 	}
 	if req.DryRun {
+		was.warnOfClaim(ctx, req.Inputs)
 		t.env.explainNewBrokers(ctx, req.State.Brokers, req.Inputs.Brokers)
 		return res, t.previewChange(ctx, req.Inputs, declared, req.State.TopicArgs)
 	}
@@ -316,7 +322,7 @@ func (t Topic) Read(ctx context.Context, req infer.ReadRequest[TopicArgs, TopicS
 	} else if err != nil {
 		return infer.ReadResponse[TopicArgs, TopicState]{}, err
 	}
-	state := TopicState{ClusterID: clusterID, Adopted: req.State.Adopted, Applied: req.State.Applied, Reassigning: req.State.Reassigning}
+	state := TopicState{ClusterID: clusterID, Adopted: req.State.Adopted, TopicID: req.State.TopicID, Applied: req.State.Applied, Reassigning: req.State.Reassigning}
 	if state.Applied == nil {
 		state.Applied = a.shape()
 	}
@@ -326,7 +332,7 @@ func (t Topic) Read(ctx context.Context, req infer.ReadRequest[TopicArgs, TopicS
 	}
 	describeCtx, cancel := adminpool.LimitDescribe(ctx)
 	defer cancel()
-	current, err := admin.Describe(describeCtx, a.Name)
+	current, err := admin.Identify(describeCtx, a.Name)
 	switch {
 	case errors.Is(err, kafka.ErrNoTopic):
 		return infer.ReadResponse[TopicArgs, TopicState]{}, nil
@@ -338,6 +344,7 @@ func (t Topic) Read(ctx context.Context, req infer.ReadRequest[TopicArgs, TopicS
 		a.Unreachable = &reason
 	default:
 		a.Unreachable = nil
+		state.setOwnership(req.State.ownership().observe(ctx, current))
 		if mark, err := admin.Mark(describeCtx, a.Name); err == nil && mark != "" {
 			recorder.Warn(ctx, a.pendingDeletionWarning(mark))
 		}
@@ -346,9 +353,9 @@ func (t Topic) Read(ctx context.Context, req infer.ReadRequest[TopicArgs, TopicS
 			recorder.Warn(ctx, u.String()+", so its temporary settings are kept; "+u.Next)
 		}
 		if a.Partitions == 0 { // an import
-			carry.Copy(state.Applied, current)
+			carry.Copy(state.Applied, current.Topic)
 		}
-		state.AddDrift(a.Name, kafka.Drift(state.Applied.topic(a.Name), current))
+		state.AddDrift(a.Name, kafka.Drift(state.Applied.topic(a.Name), current.Topic))
 		a.Partitions, a.ReplicationFactor, a.Config = int(current.Partitions), int(current.ReplicationFactor), observedConfig(a.Config, current.Config)
 	}
 	state.TopicArgs = a
@@ -374,8 +381,7 @@ func observedConfig(declared, current map[string]string) map[string]string {
 // Delete deletes the topic unless [Topic.retentionReason] applies.
 func (t Topic) Delete(ctx context.Context, req infer.DeleteRequest[TopicState]) (infer.DeleteResponse, error) {
 	a := req.State.TopicArgs
-	if reason := t.retentionReason(req.State); reason != "" {
-		recorder.Warn(ctx, t.keptWarning(ctx, req.State, reason))
+	if t.keeps(ctx, req.State) {
 		return infer.DeleteResponse{}, nil
 	}
 	if err := t.env.checkClientDeletion(ctx, req.State); err != nil {
@@ -386,6 +392,18 @@ func (t Topic) Delete(ctx context.Context, req infer.DeleteRequest[TopicState]) 
 	if err != nil {
 		return infer.DeleteResponse{}, err
 	}
+	if req.State.TopicID != nil { // the engine may not have refreshed the state
+		current, err := admin.Identify(ctx, a.Name)
+		if errors.Is(err, kafka.ErrNoTopic) {
+			return infer.DeleteResponse{}, nil
+		} else if err != nil {
+			recorder.From(ctx).Failed(err)
+			return infer.DeleteResponse{}, err
+		}
+		if req.State.setOwnership(req.State.ownership().observe(ctx, current)); t.keeps(ctx, req.State) {
+			return infer.DeleteResponse{}, nil
+		}
+	}
 	if t.env.Driver == PulumiCLI { // its preview may not have named the loss
 		recorder.Warn(ctx, "deleteData is set, so topic "+a.Name+" is deleted with "+t.records(ctx, a))
 	}
@@ -395,21 +413,21 @@ func (t Topic) Delete(ctx context.Context, req infer.DeleteRequest[TopicState]) 
 }
 
 // describe fetches the topic from the cluster. It fails without a request if the brokers do not exist yet.
-func (t Topic) describe(ctx context.Context, a TopicArgs) (kafka.Topic, error) {
+func (t Topic) describe(ctx context.Context, a TopicArgs) (cluster.ExistingTopic, error) {
 	if slices.Contains(adapter.UnknownInputs(ctx), "brokers") {
-		return kafka.Topic{}, errors.New("the brokers are not known yet")
+		return cluster.ExistingTopic{}, errors.New("the brokers are not known yet")
 	}
 	var newCluster bool
 	if a.Brokers, newCluster = t.env.existingBrokers(a.Brokers); newCluster {
-		return kafka.Topic{}, errors.New("a broker's container does not exist yet")
+		return cluster.ExistingTopic{}, errors.New("a broker's container does not exist yet")
 	}
 	admin, err := a.admin(ctx, t.env)
 	if err != nil {
-		return kafka.Topic{}, err
+		return cluster.ExistingTopic{}, err
 	}
 	describeCtx, cancel := adminpool.LimitDescribe(ctx)
 	defer cancel()
-	return admin.Describe(describeCtx, a.Name)
+	return admin.Identify(describeCtx, a.Name)
 }
 
 // pendingDeletionWarning returns a warning for a topic that was marked for deletion before it was declared. The
@@ -435,7 +453,7 @@ func (t Topic) keptByRepair(ctx context.Context, a TopicArgs, declared topics.To
 	if errors.Is(err, kafka.ErrNoTopic) {
 		return false, nil
 	}
-	if err == nil && declared.OnExisting != nil {
+	if err == nil {
 		declared.OnExisting(current)
 	}
 	return err == nil, err

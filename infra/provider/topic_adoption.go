@@ -1,6 +1,7 @@
 package provider
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -18,41 +19,84 @@ import (
 // ownershipManual is the section that explains which stack deletes a topic.
 const ownershipManual = "docs/pulumi.md#adopt-or-move-a-topic"
 
-// ownership is the part of a topic's state that decides whether a stack may delete it.
-type ownership struct{ Adopted, DeleteData bool }
-
-func (s TopicState) ownership() ownership { return ownership{value(s.Adopted), value(s.DeleteData)} }
-
-// adoptedAfter returns [TopicState.Adopted] for the next inputs. Turning deleteData on claims the topic.
-func (o ownership) adoptedAfter(ctx context.Context, now TopicArgs) *bool {
-	if !o.Adopted {
-		return nil
-	}
-	if value(now.DeleteData) && !o.DeleteData {
-		recorder.Warn(ctx, "topic "+now.Name+" was adopted; with deleteData, this stack owns it and can delete it, even if another stack declares it")
-		return nil
-	}
-	return new(true)
+// ownership is the part of a topic's state that decides whether a stack may delete it, or expire its records.
+type ownership struct {
+	Adopted, DeleteData bool
+	// TopicID is empty in older states, and before Kafka 2.8.
+	TopicID string
 }
 
-// adopt returns [TopicState.Adopted] for a new resource whose topic exists. It warns unless the stack has managed that topic before.
-func (t Topic) adopt(ctx context.Context, a TopicArgs, current kafka.Topic) *bool {
+func (s TopicState) ownership() ownership {
+	return ownership{value(s.Adopted), value(s.DeleteData), value(s.TopicID)}
+}
+
+func (s *TopicState) setOwnership(o ownership) {
+	s.Adopted, s.TopicID = nil, nil
+	if o.Adopted {
+		s.Adopted = new(true)
+	}
+	if o.TopicID != "" {
+		s.TopicID = &o.TopicID
+	}
+}
+
+// track records in s whether applying a declaration creates the topic or finds it. before returns the ownership of a topic that is found.
+func (s *TopicState) track(ctx context.Context, declared *topics.Topic, before func(cluster.ExistingTopic) ownership) {
+	declared.OnCreated = func(id string) { s.setOwnership(ownership{Adopted: value(s.Adopted), TopicID: id}) }
+	declared.OnExisting = func(current cluster.ExistingTopic) bool {
+		was := before(current)
+		was.warnOfClaim(ctx, s.TopicArgs)
+		s.setOwnership(was.after(s.TopicArgs))
+		return was.Adopted // the edit that claims a topic cannot also expire its records
+	}
+}
+
+// observe returns the ownership of the topic that now has the name, and warns if that is not the recorded one.
+func (o ownership) observe(ctx context.Context, current cluster.ExistingTopic) ownership {
+	if o.TopicID != "" && current.ID != "" && o.TopicID != current.ID {
+		o.Adopted = true
+		recorder.Warn(ctx, fmt.Sprintf("topic %s was recreated outside this stack (its id is %s instead of %s), and is adopted\n%s",
+			current.Name, current.ID, o.TopicID, hint.Line("to own it, change deleteData from false to true ("+ownershipManual+")")))
+	}
+	o.TopicID = cmp.Or(current.ID, o.TopicID)
+	return o
+}
+
+// after returns the ownership for the next inputs. Turning deleteData on claims the topic.
+func (o ownership) after(now TopicArgs) ownership {
+	claims := value(now.DeleteData) && !o.DeleteData
+	return ownership{o.Adopted && !claims, value(now.DeleteData), o.TopicID}
+}
+
+func (o ownership) warnOfClaim(ctx context.Context, now TopicArgs) {
+	if o.Adopted && !o.after(now).Adopted {
+		recorder.Warn(ctx, "topic "+now.Name+" was adopted; with deleteData, this stack owns it and can delete it, even if another stack declares it")
+	}
+}
+
+// adopt returns the ownership with which a new resource finds its topic. It warns unless the stack has managed that topic before.
+func (t Topic) adopt(ctx context.Context, a TopicArgs, current cluster.ExistingTopic) ownership {
 	predecessors, _ := t.env.update.Predecessors(ctx) // without them, the topic is kept
 	for _, c := range predecessors {
-		if was, err := update.DetailOf[ownership](c); err == nil && was.adoptedAfter(ctx, a) == nil {
-			return nil
+		if was, err := update.DetailOf[ownership](c); err == nil {
+			if was = was.observe(ctx, current); !was.after(a).Adopted {
+				return was
+			}
 		}
 	}
-	if len(predecessors) > 0 {
-		return new(true)
+	if len(predecessors) == 0 {
+		t.warnOfAdoption(ctx, a, current.Topic)
 	}
+	return ownership{Adopted: true, DeleteData: value(a.DeleteData), TopicID: current.ID}
+}
+
+func (t Topic) warnOfAdoption(ctx context.Context, a TopicArgs, current kafka.Topic) {
 	changes := "unchanged"
 	if parts := kafka.Compare(a.topic().KeepingRestore(current), current).Parts(current.Config); len(parts) > 0 && !t.env.Repair.keepsTopic(a.Name) {
 		changes = "with these changes: " + remote.Plain(strings.Join(parts, "; "))
 	}
 	recorder.Warn(ctx, fmt.Sprintf("topic %s already exists with %s, and is adopted %s\n%s", a.Name, t.records(ctx, a), changes,
 		hint.Line("removing it from this stack will keep it; to own it, use pulumi import, or change deleteData from false to true ("+ownershipManual+")")))
-	return new(true)
 }
 
 // records describes the number of records in a topic.
@@ -70,6 +114,15 @@ func (e *Env) records(ctx context.Context, topic string, connect func(*Env) (*cl
 		}
 	}
 	return "an unknown number of records"
+}
+
+// keeps reports whether a topic outlives its resource, and warns if so.
+func (t Topic) keeps(ctx context.Context, s TopicState) bool {
+	reason := t.retentionReason(s)
+	if reason != "" {
+		recorder.Warn(ctx, t.keptWarning(ctx, s, reason))
+	}
+	return reason != ""
 }
 
 // keptWarning describes a topic that outlives its resource, and how to delete it with the same credentials.

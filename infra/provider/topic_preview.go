@@ -34,7 +34,7 @@ func planCluster(ctx context.Context, plan runlog.Plan, unreachable *string, ste
 func (t Topic) previewCreation(ctx context.Context, want TopicArgs, declared topics.Topic) error {
 	current, err := t.describe(ctx, want)
 	if err == nil {
-		declared.OnExisting(current)
+		declared.Adopted = declared.OnExisting(current)
 		found := want
 		found.Partitions, found.ReplicationFactor, found.Config = int(current.Partitions), int(current.ReplicationFactor), current.Config
 		return t.previewChange(ctx, want, declared, found)
@@ -110,7 +110,7 @@ func (t Topic) planRemoval(ctx context.Context, s TopicState) {
 	a := s.TopicArgs
 	t.redact(ctx, a)
 	if reason := t.retentionReason(s); reason != "" {
-		if s.ownership() == (ownership{Adopted: true, DeleteData: true}) {
+		if value(s.Adopted) && value(s.DeleteData) {
 			reason += "; --yes-delete-data would delete it"
 		}
 		planCluster(ctx, runlog.Plan{Removal: true, Note: "the topic and its records are kept: " + reason}, a.Unreachable, nil)

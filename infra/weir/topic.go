@@ -26,7 +26,7 @@ import (
 type Topic struct {
 	pulumi.CustomResourceState
 
-	// Whether the topic existed before the resource, in which case deleting the resource keeps it. An import, or a change of deleteData from false to true, clears it.
+	// Whether the topic was created outside this stack. If so, deleting the resource keeps it, and expiring its records needs $WEIR_EXPIRE_RECORDS. An import, or a change of deleteData from false to true, clears it.
 	Adopted pulumi.BoolPtrOutput `pulumi:"adopted"`
 	// The settings that were last applied to the topic. They are stored separately because a refresh replaces the inputs with the observed values.
 	Applied TopicShapePtrOutput `pulumi:"applied"`
@@ -60,6 +60,8 @@ type Topic struct {
 	ReplicationFactor pulumi.IntOutput `pulumi:"replicationFactor"`
 	// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic.
 	RequireConfirmation pulumi.BoolPtrOutput `pulumi:"requireConfirmation"`
+	// The ID that Kafka 2.8 and later assign to the topic. A topic with the same name and another ID is adopted.
+	TopicId pulumi.StringPtrOutput `pulumi:"topicId"`
 	// The reason that the last change did not finish. The next update resumes it.
 	Unfinished pulumi.StringPtrOutput `pulumi:"unfinished"`
 	// Computed: normally empty. If a refresh cannot reach any broker, it stores the reason here.
@@ -214,7 +216,7 @@ func (o TopicOutput) ToTopicOutputWithContext(ctx context.Context) TopicOutput {
 	return o
 }
 
-// Whether the topic existed before the resource, in which case deleting the resource keeps it. An import, or a change of deleteData from false to true, clears it.
+// Whether the topic was created outside this stack. If so, deleting the resource keeps it, and expiring its records needs $WEIR_EXPIRE_RECORDS. An import, or a change of deleteData from false to true, clears it.
 func (o TopicOutput) Adopted() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *Topic) pulumi.BoolPtrOutput { return v.Adopted }).(pulumi.BoolPtrOutput)
 }
@@ -297,6 +299,11 @@ func (o TopicOutput) ReplicationFactor() pulumi.IntOutput {
 // Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic.
 func (o TopicOutput) RequireConfirmation() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *Topic) pulumi.BoolPtrOutput { return v.RequireConfirmation }).(pulumi.BoolPtrOutput)
+}
+
+// The ID that Kafka 2.8 and later assign to the topic. A topic with the same name and another ID is adopted.
+func (o TopicOutput) TopicId() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v *Topic) pulumi.StringPtrOutput { return v.TopicId }).(pulumi.StringPtrOutput)
 }
 
 // The reason that the last change did not finish. The next update resumes it.

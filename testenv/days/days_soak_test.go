@@ -39,6 +39,7 @@ func runDay(t *testing.T, first declaration) {
 	defer d.summarize()
 	if d.usesPulumi() {
 		d.shareTopics()
+		d.endangerTopic()
 	}
 	for n := 1; d.steps < *steps && d.faults < maxFaults; n++ {
 		checks := "--skip console" // that check starts two JVMs
@@ -110,6 +111,20 @@ func (d *day) shareTopics() {
 	d.importTopic("orders")
 	d.application.declared.topics["orders"] = t
 	d.updateApplication("up")
+}
+
+// endangerTopic recreates a topic that the application owns. The application then tries to expire the new topic's records, and to delete it.
+func (d *day) endangerTopic() {
+	const name = "orders"
+	d.perform(step{line: "ops topic delete " + name + " --allow-declared --yes", routine: true, effect: func(f facts) { f.deleteTopic(name) }})
+	d.perform(step{line: pulumiUp + " --skip-preview", effect: d.declared.applyTo, routine: true})
+	d.must(`echo '{"orders": {"name": "orders", "partitions": 1, "replicationFactor": 3, "deleteData": true, "config": {"retention.ms": "1000"}}}' >topics.json`)
+	r := d.perform(step{line: pulumiUp + " --skip-preview --refresh=false" + inApplication})
+	if r.code == 0 || !strings.Contains(r.output, "WEIR_EXPIRE_RECORDS="+name) {
+		d.fault(r, "got exit code %d for a shorter retention of another stack's topic, want a refusal that names WEIR_EXPIRE_RECORDS", r.code)
+	}
+	clear(d.application.declared.topics)
+	d.updateApplication("destroy")
 }
 
 // summarize logs the number of steps by command and, after a failure, the day as a script.

@@ -103,10 +103,15 @@ func (u *stackUpdate) apply(name string, existed bool) {
 	u.state.topics[name] = next
 }
 
-// noteMissing allows for any refresh to drop a topic that does not exist.
+// noteMissing allows for any refresh to drop a topic that does not exist. If the state keeps it, the next topic with that name
+// has another id, and is adopted unless this stack creates it.
 func (o *ownership) noteMissing(f facts) {
 	for name, all := range o.topics {
 		if _, exists := f.topic(name); !exists {
+			for c := range maps.Clone(all) {
+				delete(all, c)
+				all[claim{c.stored, c.stored, c.deleteData}] = true
+			}
 			all[claim{}] = true
 		}
 	}
@@ -154,12 +159,13 @@ func TestOwnership_PredictsDeletions(t *testing.T) {
 		"?exists! exists!":       "kept",
 		"?new! exists!":          "either",
 		"new! ?exists!":          "deleted",
+		"new! recreated!":        "kept",
 		"exists! new!":           "either",
 	} {
 		state := newOwnership("")
 		for word := range strings.FieldsSeq(history) {
-			existed := strings.Contains(word, "exists")
-			if !existed {
+			existed := !strings.Contains(word, "new")
+			if !strings.Contains(word, "exists") {
 				state.noteMissing(facts{})
 			}
 			u := stackUpdate{state: state, complete: word[0] != '?'}

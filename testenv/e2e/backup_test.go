@@ -68,6 +68,11 @@ func restoreDeletedTopic(t *testing.T, c backupCluster) {
 		wantAll(t, c.mustOps(t, 0, strings.Fields(restore)...).all(), "resume", "restored orders: 160 records")
 		wantAll(t, c.mustOps(t, 0, "topic", "describe", "orders").all(), "matches the stack file")
 		c.wantState(t, state, "orders", "orders")
+
+		// The stack also owns a topic that the restore creates.
+		c.mustOps(t, 0, "topic", "delete", "orders", "--allow-declared", "--yes")
+		wantAll(t, c.mustOps(t, 0, strings.Fields(restore)...).all(), "create", "restored orders: 160 records")
+		wantNone(t, c.mustOps(t, 0, "preview").all(), "recreated outside this stack")
 		wantAll(t, c.apply(t, 0, c.stackFile(backups)).all(), "note: backup main")
 	})
 }

@@ -42,6 +42,8 @@ type Request struct {
 	// SkipDamaged accepts the losses from damaged objects, and AcceptDataLoss all others.
 	SkipDamaged, AcceptDataLoss bool
 	Now                         func() time.Time
+	// OnCreated, if set, receives the topics that Run has created, before any record is written.
+	OnCreated func(topics []string)
 }
 
 // Refusal is an error that the user can resolve.

@@ -53,9 +53,11 @@ func (r Request) Run(ctx context.Context, plan []*Topic, progress func(t *Topic,
 	if err := r.Check(plan); err != nil {
 		return err
 	}
+	if err := r.prepareAll(ctx, plan); err != nil {
+		return err
+	}
 	copies := map[*Topic]*topicCopy{}
 	for _, step := range []func(context.Context, *Topic) error{
-		r.prepare,
 		func(ctx context.Context, t *Topic) (err error) {
 			if copies[t], err = r.copy(ctx, t, func(done float64) { progress(t, done/2) }); err != nil {
 				return err
@@ -70,6 +72,22 @@ func (r Request) Run(ctx context.Context, plan []*Topic, progress func(t *Topic,
 			if err := step(ctx, t); err != nil {
 				return fmt.Errorf("topic %s: %w", t.Target, err)
 			}
+		}
+	}
+	return nil
+}
+
+// prepareAll calls OnCreated even after an error, because a resumed restore does not create those topics again.
+func (r Request) prepareAll(ctx context.Context, plan []*Topic) error {
+	var created []string
+	if r.OnCreated != nil {
+		defer func() { r.OnCreated(created) }()
+	}
+	for _, t := range plan {
+		if err := r.prepare(ctx, t); err != nil {
+			return fmt.Errorf("topic %s: %w", t.Target, err)
+		} else if t.Action == Create {
+			created = append(created, t.Target)
 		}
 	}
 	return nil

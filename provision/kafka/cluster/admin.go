@@ -47,7 +47,7 @@ type Admin struct {
 	// These coalesce concurrent calls into one request.
 	views        batch[struct{}, View]
 	topicViews   batch[string, View]
-	descriptions batch[string, kafka.Topic]
+	descriptions batch[string, ExistingTopic]
 	creations    batch[kafka.Topic, struct{}]
 	// sentinel names a topic that existed in the last listing of all topics. A starting broker reports every topic as
 	// unknown, so that result is conclusive only in a response that also has an existing topic.

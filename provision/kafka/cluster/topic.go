@@ -17,22 +17,46 @@ import (
 	"weir/provision/remote/timeout"
 )
 
+// ExistingTopic is a topic in the cluster.
+type ExistingTopic struct {
+	kafka.Topic
+	// ID distinguishes the topic from earlier ones with its name. It is empty before Kafka 2.8.
+	ID string
+}
+
 // Describe returns the current state of a topic, or ErrNoTopic if it does not exist.
 func (a *Admin) Describe(ctx context.Context, name string) (kafka.Topic, error) {
+	found, err := a.Identify(ctx, name)
+	return found.Topic, err
+}
+
+// Identify is like [Admin.Describe], but also returns the topic's ID.
+func (a *Admin) Identify(ctx context.Context, name string) (ExistingTopic, error) {
 	if a.registry != nil {
-		return a.registry.Describe(ctx, name)
+		found, err := a.registry.Describe(ctx, name)
+		return ExistingTopic{Topic: found}, err
 	}
-	return a.descriptions.do(ctx, name, func(ctx context.Context, names []string) ([]kafka.Topic, []error) {
-		found, errs := a.describe(ctx, "describing topic "+name, false, names...)
-		return found, errs
+	return a.descriptions.do(ctx, name, func(ctx context.Context, names []string) ([]ExistingTopic, []error) {
+		return a.describe(ctx, "describing topic "+name, false, names...)
 	})
+}
+
+func topicID(t *sarama.TopicMetadata) string {
+	if t.Uuid == (sarama.Uuid{}) {
+		return ""
+	}
+	return adminapi.DirectoryID(t.Uuid).String()
 }
 
 // Topics returns the current state of the named topics, in the given order. It needs a few requests in total, or
 // one lookup per topic before Kafka 0.10.1. A missing topic results in ErrNoTopic.
 func (a *Admin) Topics(ctx context.Context, names ...string) ([]kafka.Topic, error) {
 	if a.registry == nil {
-		all, errs := a.describe(ctx, "describing topics", true, names...)
+		found, errs := a.describe(ctx, "describing topics", true, names...)
+		all := make([]kafka.Topic, len(found))
+		for i, t := range found {
+			all[i] = t.Topic
+		}
 		return all, errors.Join(errs...)
 	}
 	var all []kafka.Topic
@@ -48,8 +72,8 @@ func (a *Admin) Topics(ctx context.Context, names ...string) ([]kafka.Topic, err
 
 // describe returns a topic and an error for each name, in the same order. Unless exact is set, it tolerates a controller that
 // does not list the reassignments.
-func (a *Admin) describe(ctx context.Context, what string, exact bool, names ...string) ([]kafka.Topic, []error) {
-	all, errs := make([]kafka.Topic, len(names)), make([]error, len(names))
+func (a *Admin) describe(ctx context.Context, what string, exact bool, names ...string) ([]ExistingTopic, []error) {
+	all, errs := make([]ExistingTopic, len(names)), make([]error, len(names))
 	err := a.do(ctx, what, func(client sarama.Client, admin sarama.ClusterAdmin) error {
 		b, resp, err := a.topicMetadata(client, admin, names)
 		if err != nil {
@@ -72,14 +96,14 @@ func (a *Admin) describe(ctx context.Context, what string, exact bool, names ...
 		if err != nil {
 			return err
 		}
-		existing := map[string]kafka.Topic{}
+		existing := map[string]ExistingTopic{}
 		for i, t := range resp.Topics {
 			topic := kafka.Topic{Name: t.Name, Config: overrides[i]}
 			countPartitions(&topic, t.Partitions, targets)
-			existing[t.Name] = topic
+			existing[t.Name] = ExistingTopic{topic, topicID(t)}
 		}
 		for i, name := range names {
-			all[i], errs[i] = kafka.Topic{Name: name}, kafka.ErrNoTopic
+			all[i], errs[i] = ExistingTopic{Topic: kafka.Topic{Name: name}}, kafka.ErrNoTopic
 			if topic, exists := existing[name]; exists {
 				all[i], errs[i] = topic, nil
 			}
@@ -87,7 +111,7 @@ func (a *Admin) describe(ctx context.Context, what string, exact bool, names ...
 		return nil
 	})
 	if err != nil { // do not return all or errs, which a late response may still write to
-		return make([]kafka.Topic, len(names)), slices.Repeat([]error{err}, len(names))
+		return make([]ExistingTopic, len(names)), slices.Repeat([]error{err}, len(names))
 	}
 	return all, errs
 }
@@ -334,8 +358,8 @@ func (a *Admin) TopicIDs(ctx context.Context) (map[string]string, error) {
 			return err
 		}
 		for _, t := range resp.Topics {
-			if t.Uuid != (sarama.Uuid{}) {
-				ids[t.Name] = adminapi.DirectoryID(t.Uuid).String()
+			if id := topicID(t); id != "" {
+				ids[t.Name] = id
 			}
 		}
 		return nil

@@ -1,6 +1,7 @@
 package kafkatest
 
 import (
+	"crypto/md5"
 	"maps"
 	"net"
 	"slices"
@@ -16,7 +17,7 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-// TopicBroker is a single broker that creates and describes topics, and counts that work.
+// TopicBroker is a single broker that creates, describes and deletes topics, and counts that work.
 type TopicBroker struct {
 	// Address is the broker's loopback address.
 	Address string
@@ -24,6 +25,7 @@ type TopicBroker struct {
 	mu         sync.Mutex
 	partitions map[string]int32
 	logs       map[string]Log
+	deletions  map[string]byte // by name; it distinguishes the topics' ids
 	settings   cluster.SettingSources
 	starting   bool
 	described  int
@@ -35,7 +37,7 @@ const maxRecords = 10_000
 // StartTopicBroker starts a broker without topics.
 func StartTopicBroker(t *testing.T) *TopicBroker {
 	t.Helper()
-	b := &TopicBroker{partitions: map[string]int32{}, logs: map[string]Log{}}
+	b := &TopicBroker{partitions: map[string]int32{}, logs: map[string]Log{}, deletions: map[string]byte{}}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.Address = remotetest.Serve(t, func(conn net.Conn) { serveRequests(conn, b.respond) })
@@ -62,13 +64,18 @@ func (b *TopicBroker) respond(request kmsg.Request) kmsg.Response {
 	response := request.ResponseKind()
 	switch r := response.(type) {
 	case *kmsg.ApiVersionsResponse:
-		for key, version := range map[kmsg.Key]int16{kmsg.Metadata: 10, kmsg.CreateTopics: 5, kmsg.DescribeConfigs: 2, kmsg.DescribeLogDirs: 1, kmsg.ListOffsets: 4, kmsg.IncrementalAlterConfigs: 1} {
+		for key, version := range map[kmsg.Key]int16{kmsg.Metadata: 10, kmsg.CreateTopics: 5, kmsg.DeleteTopics: 3, kmsg.DescribeConfigs: 2, kmsg.DescribeLogDirs: 1, kmsg.ListOffsets: 4, kmsg.IncrementalAlterConfigs: 1} {
 			r.ApiKeys = append(r.ApiKeys, kmsg.ApiVersionsResponseApiKey{ApiKey: key.Int16(), MaxVersion: version})
 		}
 	case *kmsg.MetadataResponse:
 		b.metadata(request.(*kmsg.MetadataRequest), r)
 	case *kmsg.CreateTopicsResponse:
 		b.create(request.(*kmsg.CreateTopicsRequest), r)
+	case *kmsg.DeleteTopicsResponse:
+		for _, name := range request.(*kmsg.DeleteTopicsRequest).TopicNames {
+			b.remove(name)
+			r.Topics = append(r.Topics, kmsg.DeleteTopicsResponseTopic{Topic: &name})
+		}
 	case *kmsg.DescribeConfigsResponse:
 		for _, resource := range request.(*kmsg.DescribeConfigsRequest).Resources {
 			if resource.ResourceName != "" { // not the cluster-wide settings
@@ -112,7 +119,7 @@ func (b *TopicBroker) metadata(request *kmsg.MetadataRequest, r *kmsg.MetadataRe
 			b.partitions[name] = 1
 		}
 		for id := int32(0); id < b.partitions[name] && !b.starting; id++ {
-			t.ErrorCode = 0
+			t.ErrorCode, t.TopicID = 0, md5.Sum(append([]byte(name), b.deletions[name]))
 			t.Partitions = append(t.Partitions, kmsg.MetadataResponseTopicPartition{Partition: id, Leader: 1, Replicas: append([]int32{1}, b.logs[name].MovingTo...), ISR: []int32{1}})
 		}
 		r.Topics = append(r.Topics, t)

@@ -33,6 +33,21 @@ func (b *TopicBroker) Put(name string, l Log) {
 	b.partitions[name], b.logs[name] = 1, l
 }
 
+// Delete deletes a topic, and reports whether it existed. The next topic with that name has another id.
+func (b *TopicBroker) Delete(name string) (existed bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	existed = b.partitions[name] > 0
+	b.remove(name)
+	return existed
+}
+
+func (b *TopicBroker) remove(name string) {
+	delete(b.partitions, name)
+	delete(b.logs, name)
+	b.deletions[name]++
+}
+
 // Configure replaces the broker's settings.
 func (b *TopicBroker) Configure(s cluster.SettingSources) {
 	b.mu.Lock()

@@ -39,6 +39,8 @@ type Expiry struct {
 	Settings []Setting `json:"settings"`
 	// Unwritten is true if records expire because of a setting that the user did not edit.
 	Unwritten bool `json:"unwritten"`
+	// Adopted is true if the stack did not create the topic whose settings it changes.
+	Adopted bool `json:"adopted,omitempty"`
 	// NeedsConsent is true if the change is refused without --yes-delete-data.
 	NeedsConsent bool `json:"needsConsent"`
 	// Refused is the reason why the change is refused even with that flag: it would damage an internal topic.
@@ -134,6 +136,8 @@ func (c Consent) Check(all []Expiry) error {
 	text := "the update expires records, and requireConfirmation is set"
 	if slices.ContainsFunc(missing, func(e Expiry) bool { return e.Unwritten }) {
 		text = "the update expires records by resetting settings that were made outside the stack file"
+	} else if slices.ContainsFunc(missing, func(e Expiry) bool { return e.Adopted }) {
+		text = "the update expires records of a topic that this stack did not create"
 	}
 	for i, e := range missing {
 		text += "\n  it " + e.String()

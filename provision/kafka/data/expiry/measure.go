@@ -27,6 +27,8 @@ type affected struct {
 	tiered bool
 	// lasting is true if an unwritten change counts even before any record is due, because the user has not chosen the new limit.
 	lasting bool
+	// adopted is [TopicChange.Adopted].
+	adopted bool
 	// refusal is set if the change would damage an internal topic.
 	refusal error
 }
@@ -87,7 +89,7 @@ func measure(ctx context.Context, admin *cluster.Admin, v cluster.View, strict b
 			e.NeedsConsent, e.Refused = true, t.refusal.Error()
 			all = append(all, e)
 		} else if e.Records > 0 || e.Unknown != "" || e.TotalRecords > 0 && shortens {
-			e.NeedsConsent = e.Unwritten || strict && (e.Records > 0 || e.Unknown != "")
+			e.NeedsConsent = e.Unwritten || e.Adopted || strict && (e.Records > 0 || e.Unknown != "")
 			all = append(all, e)
 		}
 	}
@@ -125,7 +127,7 @@ func readLogs(ctx context.Context, admin *cluster.Admin, v cluster.View, topics 
 }
 
 func (l logs) expiry(t affected) Expiry {
-	e := Expiry{Topic: t.name, Settings: t.settings()}
+	e := Expiry{Topic: t.name, Settings: t.settings(), Adopted: t.adopted}
 	var unknown []string
 	for _, p := range t.partitions {
 		name := p.String()

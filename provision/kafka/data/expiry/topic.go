@@ -22,6 +22,8 @@ type TopicChange struct {
 	Applied *kafka.Topic
 	// Strict requires consent for written changes too.
 	Strict bool
+	// Adopted requires consent even if no record is due yet, because the records may belong to another stack.
+	Adopted bool
 	// Planned, if not nil, holds the changes of the brokers that precede this one in a preview.
 	Planned *Planned
 }
@@ -53,6 +55,7 @@ func (c TopicChange) Predict(ctx context.Context, admin *cluster.Admin) ([]Expir
 		return transition{defaults.with(c.Current.Config), c.Planned.defaults(v, id, defaults).with(c.Config), written}
 	})
 	a.lasting = a.lasting || c.Applied == nil && c.omits(a.changes)
+	a.adopted = c.Adopted
 	return measure(ctx, admin, v, c.Strict, a), ctx.Err()
 }
 

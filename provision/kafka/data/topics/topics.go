@@ -18,6 +18,7 @@ import (
 
 	"weir/provision/fleet/rollout"
 	"weir/provision/kafka"
+	"weir/provision/kafka/client/adminpool"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/data/expiry"
 	"weir/provision/kafka/data/internaltopic"
@@ -44,8 +45,12 @@ type Topic struct {
 	ExpireRecords       expiry.Consent
 	Report              func(machine.Event)
 	Warn                func(string)
-	// OnExisting, if set, is called when Apply finds that the topic exists, before any change.
-	OnExisting func(current kafka.Topic)
+	// Adopted requires consent for every change that lets records expire, now or later.
+	Adopted bool
+	// OnExisting, if set, is called when Apply finds that the topic exists, before any change. Its result replaces Adopted.
+	OnExisting func(current cluster.ExistingTopic) (adopted bool)
+	// OnCreated, if set, is called when Apply has created the topic, with the result of [AwaitID].
+	OnCreated func(id string)
 }
 
 // Plan is the change of an existing topic.
@@ -78,7 +83,9 @@ func (t Topic) Plan(current kafka.Topic) (p Plan) {
 
 // CheckExpiry returns the records that the declared settings expire, and an error if consent is missing. planned can be nil.
 func (t Topic) CheckExpiry(ctx context.Context, admin *cluster.Admin, current kafka.Topic, planned *expiry.Planned) ([]expiry.Expiry, error) {
-	change := expiry.TopicChange{Current: current, Config: t.KeepingRestore(current).Config, Applied: t.Applied, Strict: t.RequireConfirmation, Planned: planned}
+	change := expiry.TopicChange{
+		Current: current, Config: t.KeepingRestore(current).Config, Applied: t.Applied, Strict: t.RequireConfirmation, Adopted: t.Adopted, Planned: planned,
+	}
 	all, err := change.Predict(ctx, admin)
 	if err != nil {
 		return nil, err
@@ -141,28 +148,45 @@ func (t Topic) createOrUpdate(ctx context.Context, admin *cluster.Admin) (modifi
 		if errors.Is(err, sarama.ErrTopicAuthorizationFailed) { // a client may still be allowed to change the topic
 			refusal = err
 		} else if !errors.Is(err, sarama.ErrTopicAlreadyExists) {
-			return err == nil || errors.Is(err, sarama.ErrRequestTimedOut), err // the controller continues after a timeout
+			modified = err == nil || errors.Is(err, sarama.ErrRequestTimedOut) // the controller continues after a timeout
+			if modified && t.OnCreated != nil {
+				t.OnCreated(AwaitID(ctx, admin, t.Name))
+			}
+			return modified, err
 		}
 	}
-	current, err := admin.Describe(ctx, t.Name)
+	current, err := admin.Identify(ctx, t.Name)
 	if refusal != nil && errors.Is(err, kafka.ErrNoTopic) {
 		return false, refusal
 	} else if err != nil {
 		return false, err
 	}
 	if t.OnExisting != nil {
-		t.OnExisting(current)
+		t.Adopted = t.OnExisting(current)
 	}
-	p := t.Plan(current)
+	p := t.Plan(current.Topic)
 	if len(p.Refused) > 0 {
 		return false, problem.List{{Message: p.String()}}.Err()
 	} else if p.Empty() {
 		return false, nil
 	}
-	if _, err := t.CheckExpiry(ctx, admin, current, nil); err != nil {
+	if _, err := t.CheckExpiry(ctx, admin, current.Topic, nil); err != nil {
 		return false, err
 	}
 	return true, t.run(func() error { return admin.Change(ctx, t.Name, p.TopicChange) }, p.Steps...)
+}
+
+// AwaitID returns the ID of a topic that was just created, once it is in a broker's metadata. It returns "" if no broker reports one in time.
+func AwaitID(ctx context.Context, admin *cluster.Admin, name string) (id string) {
+	if !admin.Version().Features.Has(kafka.AdminProtocol) {
+		return ""
+	}
+	_ = rollout.Wait(ctx, timeout.Scaled(ctx, adminpool.DescribeTimeout), func(ctx context.Context) error {
+		found, err := admin.Identify(ctx, name)
+		id = found.ID
+		return err
+	}, nil)
+	return id
 }
 
 // Delete deletes the topic and its records.

@@ -86,6 +86,7 @@ func (a commands) restore(ctx context.Context, o backup.Opened, r restore.Reques
 	}
 	defer closePool()
 	r.Archive, r.Client = o.Archive, c
+	r.OnCreated = func(topics []string) { a.KeepOwnership(ctx, o.Session, topics...) }
 	plan, err := a.plan(ctx, o, &r)
 	if err != nil {
 		return withHint(err, "no changes were made; check the cluster with `ops status`")

@@ -90,6 +90,7 @@ If it is interrupted, run it again.`
 			if err := r.recopy(ctx); err != nil {
 				return hint.Wrap(err, "the mirror may be stopped; run `ops mirror recopy %s %s` again", r.m.Name, r.topic)
 			}
+			a.KeepOwnership(ctx, r.session, r.topic)
 			_, err := fmt.Fprintf(a.Console.Out, "topic %s is being copied again\n", r.topic)
 			return err
 		})
