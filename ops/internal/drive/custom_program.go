@@ -78,9 +78,9 @@ func (p Project) ours(r state.Resource) bool {
 	return stack.Declared(trace)
 }
 
-// LacksGo reports whether the Pulumi CLI cannot run the project's program, because Pulumi's language host does not find Go. That host
+// MissingGo reports whether the Pulumi CLI cannot run the project's program, because Pulumi's language host does not find Go. That host
 // needs it even for a prebuilt binary (GetRequiredPackages in pulumi-language-go 3.256.0).
-func (p Project) LacksGo() bool {
+func (p Project) MissingGo() bool {
 	_, err := executable.FindExecutable("go")
 	return err != nil && p.inGo()
 }

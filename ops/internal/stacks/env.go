@@ -42,7 +42,7 @@ func (a commands) envCommand() *cobra.Command {
 			if err := p.Prepare(); err != nil {
 				return err
 			}
-			if p.LacksGo() {
+			if p.MissingGo() {
 				a.Console.Warn("the Pulumi CLI needs Go for this project, but go is not on the PATH\n" + hint.Line("install Go (go.dev/doc/install), or use `ops up`, which does not need it"))
 			}
 			// A passphrase exported for another project would take precedence over our passphrase file.

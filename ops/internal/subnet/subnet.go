@@ -22,7 +22,7 @@ import (
 type Routing struct {
 	// InterfaceAddrs lists the host's interface addresses with their subnets.
 	InterfaceAddrs []net.Addr
-	// Routes lists the destinations of the host's routes, excluding the default routes and those that cover Range.
+	// Routes lists the destinations of the host's routes, excluding the default routes and the routes that cover Range.
 	Routes []netip.Prefix
 	// Range is the value of [RangeVariable], or the zero value.
 	Range netip.Prefix
