@@ -35,3 +35,19 @@ func (s *Stack) RecordTopicIDs(ctx context.Context, names []string, currentID fu
 	}
 	return errors.Join(unknown, s.Store.Saved(ctx))
 }
+
+// WatchTopicIDs returns an observer that sets found if a refresh reads a topic id that the state does not have now. It forwards the
+// events to next, which may be nil.
+func (s *Stack) WatchTopicIDs(found *bool, next Observer) Observer {
+	recorded := s.State().TopicIDs()
+	return func(e Event) {
+		if out := e.ResOutputsEvent; out != nil && out.Metadata.New != nil {
+			was, stored := recorded[out.Metadata.URN]
+			id, _ := out.Metadata.New.Outputs[state.TopicIDOutput].(string)
+			*found = *found || stored && id != "" && id != was
+		}
+		if next != nil {
+			next(e)
+		}
+	}
+}

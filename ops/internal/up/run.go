@@ -42,6 +42,8 @@ type run struct {
 	// outdated holds this command's earlier plans that another run invalidated.
 	outdated []plan.Document
 	changes  event.Changes
+	// newTopicIDs is true if the plan found a topic id that the state does not have.
+	newTopicIDs bool
 	// awaitPreflight waits for the preflight checks, and returns an error if the machines cannot be changed.
 	awaitPreflight func() error
 	// first is true if the stack's state did not describe a cluster before this run.
@@ -108,7 +110,7 @@ func (r *run) planChanges(ctx context.Context) error {
 	}
 	watch, checked := r.beginPreflight(ctx, r.stack, "was not started")
 	var failed error
-	r.planned, r.changes, failed = r.plan(ctx, offeringDrain(r.stack.Stack, r.canPrompt()), r.progress, false, watch)
+	r.planned, r.changes, failed = r.plan(ctx, offeringDrain(r.stack.Stack, r.canPrompt()), r.progress, false, r.stack.WatchTopicIDs(&r.newTopicIDs, watch))
 	r.awaitPreflight = func() error { return cmp.Or(checked(r.changes, failed), failed) }
 	return nil
 }
@@ -286,7 +288,7 @@ func (r *run) recordIsStale(ctx context.Context) bool {
 	}
 	edits, _ := r.stack.UnappliedEdits(ctx, r.stack.Config) // the plan has read the same file and state
 	partly, _ := r.stack.PartlyApplied(ctx)
-	return !r.stack.HasRecord() || r.stack.State().Output(stack.ListOutput) == nil || len(edits) > 0 || partly
+	return !r.stack.HasRecord() || r.stack.State().Output(stack.ListOutput) == nil || len(edits) > 0 || partly || r.newTopicIDs
 }
 
 func (r *run) summarize() {

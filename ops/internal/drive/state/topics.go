@@ -2,7 +2,22 @@ package state
 
 import "encoding/json"
 
-const topicIDOutput = "topicId"
+// TopicType is the type of a topic's resource, and TopicIDOutput is the output with the id that Kafka has assigned.
+const (
+	TopicType     = "weir:index:Topic"
+	TopicIDOutput = "topicId"
+)
+
+// TopicIDs returns each topic's recorded id or "", by URN.
+func (s State) TopicIDs() map[string]string {
+	ids := map[string]string{}
+	for _, r := range s.Resources {
+		if r.Type == TopicType {
+			ids[r.URN] = r.stringOutput(TopicIDOutput)
+		}
+	}
+	return ids
+}
 
 // IdentifiedTopics returns the names of a cluster's topics whose ids are recorded, by URN. selected is that cluster's part of the state.
 // A topic that uses the provider's credentials can be in any cluster, and is matched by clusterID instead.
@@ -12,7 +27,7 @@ func (s State) IdentifiedTopics(selected State, clusterID string) map[string]str
 		inCluster[r.URN] = true
 	}
 	for _, r := range s.Resources {
-		if r.Type != "weir:index:Topic" || r.Outputs[topicIDOutput] == nil {
+		if r.Type != TopicType || r.Outputs[TopicIDOutput] == nil {
 			continue
 		}
 		if id := r.stringOutput("clusterId"); id == "" && inCluster[r.URN] || id != "" && id == clusterID {
@@ -34,7 +49,7 @@ func SetTopicIDs(d Object, ids map[string]string) (found bool) {
 		r, _ := item.(Object)
 		urn, _ := r["urn"].(string)
 		if outputs, _ := r["outputs"].(Object); outputs != nil && ids[urn] != "" {
-			outputs[topicIDOutput], found = ids[urn], true
+			outputs[TopicIDOutput], found = ids[urn], true
 		}
 	}
 	return found
