@@ -37,7 +37,7 @@ func (a commands) testCommand() *cobra.Command {
 		Use:   "test [flags] -- COMMAND...",
 		Short: "Run a command against a temporary Kafka cluster in containers",
 		Long: `Start a Kafka cluster in containers on this host, run a command, and remove the cluster whether or
-not the command succeeds. The exit status is that of the command. If the cluster does not start, it
+not the command succeeds. The exit status is the command's. If the cluster does not start, it
 is 1 or 2, unless --setup-exit-code names a status that the command does not use.
 
 The command receives the connection details in environment variables. KAFKA_BOOTSTRAP_SERVERS lists
