@@ -350,7 +350,7 @@ func (k *KafkaArgs) change(ctx context.Context, env *Env) policy.Change {
 	return policy.Change{
 		Declaration: k.declaration(), NoReceipt: !valueOr(k.Receipt, true), Stack: recorder.From(ctx).Stack(), Clients: env.clients(), Machines: env.machines(),
 		Consent: policy.Consent{
-			AcceptDataLoss: env.AcceptDataLoss, ConfirmIrreversible: consent.Covers(env.Finalize, k.Cluster),
+			AcceptDataLoss: env.AcceptDataLoss, Unscanned: env.Unscanned, ConfirmIrreversible: consent.Covers(env.Finalize, k.Cluster),
 			RaiseLevels: value(k.RaiseLevels) && env.Repair == nil, ForceClosePorts: consent.Covers(env.DisconnectClients, k.Cluster), ExpireRecords: env.ExpireRecords,
 		},
 		Warn: func(text string) { recorder.Warn(ctx, text) }, OnEvent: recorder.StepReporter(ctx),

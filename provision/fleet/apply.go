@@ -241,6 +241,9 @@ func (f *Fleet) switchOver(ctx context.Context, targets map[string]Target, plans
 		attachGates(&r, g)
 		r.Order = bypass.order(orderFor(g, plansOf(plans, slices.Sorted(maps.Keys(plans)))))
 		r.Check, r.Before = bypass.before(f.watchBefore(stay, r.Check)), bypass.before(f.watchBefore(stay, r.Before))
+		r.CheckData = func(ctx context.Context, batch []string) error { // a crash-looping machine is a batch of its own
+			return bypass.before(func(ctx context.Context, _ string) error { return g.CheckData(ctx, batch) })(ctx, batch[0])
+		}
 		r.After = f.watchAfter(stay, plans, r.After)
 	}
 	first, names := r, slices.Sorted(maps.Keys(targets))
@@ -288,7 +291,7 @@ func (f *Fleet) switchOver(ctx context.Context, targets map[string]Target, plans
 		return err
 	}
 	attachWitness(ctx, &r, change.Canary)
-	crashes := crashReporter{fleet: f, hosts: hostsOf(stay), units: func(name string) []string { return serverUnits(stay[name]) }, warn: change.OnWarning}
+	crashes := crashReporter{machines: f.runners(hostsOf(stay)), units: func(name string) []string { return serverUnits(stay[name]) }, warn: change.OnWarning}
 	return f.rollBackTakeover(ctx, targets, plans, crashes.run(ctx, r))
 }
 

@@ -15,10 +15,9 @@ import (
 // crashReporter warns about the servers that crash during a rollout. The gates only wait until such a server has recovered, and
 // miss one that systemd restarts between two of their checks.
 type crashReporter struct {
-	fleet *Fleet
-	hosts map[string]remote.Host
-	units func(machine string) []string
-	warn  func(machine, text string)
+	machines map[string]remote.Runner
+	units    func(machine string) []string
+	warn     func(machine, text string)
 
 	mu sync.Mutex
 	// restarts holds the automatic restarts of the units that were running when they were last inspected, by machine and unit.
@@ -45,18 +44,40 @@ func (c *crashReporter) run(ctx context.Context, r rollout.Rollout) error {
 		}
 		return err
 	}
-	c.restarts = map[string]map[string]int{}
-	all := slices.Sorted(maps.Keys(c.hosts))
-	c.inspect(ctx, all...)
-	defer c.inspect(ctx, all...)
+	defer c.watch(ctx)()
 	return rollout.Run(ctx, r)
+}
+
+// watch inspects all machines now, and again when the result is called.
+func (c *crashReporter) watch(ctx context.Context) (report func()) {
+	c.restarts = map[string]map[string]int{}
+	all := slices.Sorted(maps.Keys(c.machines))
+	c.inspect(ctx, all...)
+	return func() { c.inspect(ctx, all...) }
+}
+
+// WatchCrashes returns a function that warns about the machines on which a unit has crashed since this call. It is for changes that restart nothing.
+func WatchCrashes(ctx context.Context, machines []remote.Runner, unit string, warn func(string)) (report func()) {
+	c := crashReporter{machines: map[string]remote.Runner{}, units: func(string) []string { return []string{unit} }, warn: func(name, text string) { warn(name + ": " + text) }}
+	for _, on := range machines {
+		c.machines[on.Machine()] = on
+	}
+	return c.watch(ctx)
+}
+
+func (f *Fleet) runners(hosts map[string]remote.Host) map[string]remote.Runner {
+	all := map[string]remote.Runner{}
+	for name, h := range hosts {
+		all[name] = f.Pool.On(h)
+	}
+	return all
 }
 
 // inspect reports the crashes since the last inspection. It leaves unreachable machines to the gates.
 func (c *crashReporter) inspect(ctx context.Context, machines ...string) {
 	_ = parallel.Each(machines, func(name string) error {
 		for _, u := range c.units(name) {
-			is, err := unit.Inspect(ctx, c.fleet.Pool.On(c.hosts[name]), u)
+			is, err := unit.Inspect(ctx, c.machines[name], u)
 			if err != nil {
 				return err
 			}
@@ -70,7 +91,7 @@ func (c *crashReporter) compare(name, u string, is unit.Process) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if earlier, ran := c.restarts[name][u]; ran && (is.Restarts > earlier || is.Sub == "auto-restart" || is.Active == "failed") {
-		c.warn(name, u+" crashed during the rolling restart; find the cause with `ops logs "+remote.Quote(name)+"`")
+		c.warn(name, u+" crashed during this run; find the cause with `ops logs "+remote.Quote(name)+"`")
 	}
 	if c.restarts[name] == nil {
 		c.restarts[name] = map[string]int{}

@@ -40,5 +40,8 @@ func (Defaults) FinalSteps(context.Context, []machine.Plan) (map[string][]machin
 // MayStart lets all services start concurrently.
 func (Defaults) MayStart(context.Context, []rollout.Start) ([]string, error) { return nil, nil }
 
+// CheckData returns nil.
+func (Defaults) CheckData(context.Context, []string) error { return nil }
+
 // Actions returns no actions.
 func (Defaults) Actions() Actions { return Actions{} }

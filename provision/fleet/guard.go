@@ -65,6 +65,9 @@ type Restarter interface {
 	Order(ctx context.Context, pending []string) ([]rollout.Turn, error)
 	// CanStop checks that a machine's service can be stopped safely.
 	CanStop(ctx context.Context, machine string) error
+	// CheckData is the expensive part of the gate before a batch stops, such as a scan of all servers' files. It is called once
+	// CanStop has passed and the hooks have run, and CanStop is checked again afterwards.
+	CheckData(ctx context.Context, machines []string) error
 	// CheckRejoined checks that the machine's server is back.
 	CheckRejoined(ctx context.Context, machine string) error
 	// Healthy checks the whole cluster at the end of every change.
@@ -73,6 +76,14 @@ type Restarter interface {
 	Conditions() rollout.Conditions
 	// Actions lists the changes that the fleet makes around the checks. It performs no I/O.
 	Actions() Actions
+}
+
+// CheckStop runs both checks before a stop, without any action.
+func CheckStop(ctx context.Context, g Restarter, machine string) error {
+	if err := g.CanStop(ctx, machine); err != nil {
+		return err
+	}
+	return g.CheckData(ctx, []string{machine})
 }
 
 // MayStop runs CanStop with its actions. It returns nil once the machine's service can be stopped safely.
@@ -101,5 +112,5 @@ func attachGates(r *rollout.Rollout, g Restarter) {
 	r.Before = func(ctx context.Context, machine string) error { return MayStop(ctx, g, machine) }
 	r.After = func(ctx context.Context, machine string) error { return IsBack(ctx, g, machine) }
 	r.Healthy = func(ctx context.Context) error { return Complete(ctx, g) }
-	r.RestoreLeaders = a.RestoreLeaders
+	r.CheckData, r.RestoreLeaders = g.CheckData, a.RestoreLeaders
 }

@@ -23,11 +23,11 @@ func TestRestart_RebootsSequentially(t *testing.T) {
 		a, b            string // scripts that each machine is expected to receive
 		wantErr         string
 	}{
-		{"relocks each machine before the next", "", "", "before b, after b, before a, after a, healthy", "b a",
+		{"relocks each machine before the next", "", "", "before b, before b, after b, before a, before a, after a, healthy", "b a",
 			"lock reboot boot lock", "lock reboot boot lock", ""},
-		{"skips a machine that has already rebooted", "b", "", "before b, after b, before a, after a, healthy", "a",
+		{"skips a machine that has already rebooted", "b", "", "before b, before b, after b, before a, before a, after a, healthy", "a",
 			"lock reboot boot lock", "lock left boot", ""},
-		{"stops if a machine does not come back", "", "b", "before b", "",
+		{"stops if a machine does not come back", "", "b", "before b, before b", "",
 			"lock", "lock reboot", "machine b did not come back after the reboot: timed out after 1s: "},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -87,7 +87,7 @@ func TestRestart_RelocksEachMachineOfBatchOnce(t *testing.T) {
 		if want := "lock reboot boot lock"; err != nil || a.requests() != want || b.requests() != want {
 			t.Errorf("got %v and the scripts %q and %q, want %q", err, a.requests(), b.requests(), want)
 		}
-		if got, want := strings.Join(gates, ", "), "before a, begin, before a, before b, after a, after b, use, healthy, use"; got != want {
+		if got, want := strings.Join(gates, ", "), "before a, before b, before a, begin, before a, before b, after a, after b, use, healthy, use"; got != want {
 			t.Errorf("gates %q, want %q", got, want)
 		}
 	})

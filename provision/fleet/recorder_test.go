@@ -113,3 +113,7 @@ func (r *recorder) Order(_ context.Context, pending []string) (turns []rollout.T
 func (r *recorder) FinalSteps(_ context.Context, restarts []machine.Plan) (map[string][]machine.Step, error) {
 	return nil, r.note("FinalSteps", machinesIn(restarts))
 }
+
+func (r *recorder) CheckData(_ context.Context, machines []string) error {
+	return r.note("CheckData", machines)
+}

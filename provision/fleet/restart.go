@@ -24,6 +24,8 @@ type Restart struct {
 	Unit string
 	// Reboots, if set, reboots the machines instead. Unit is then ignored.
 	Reboots *Reboots
+	// Switch, if set, replaces the restart of Unit.
+	Switch func(ctx context.Context, machine string) error
 	// Pending are the machines to restart or reboot.
 	Pending []string
 	Guard   Restarter
@@ -61,7 +63,7 @@ func (f *Fleet) Restart(ctx context.Context, hosts map[string]remote.Host, r Res
 		if r.OnStart != nil {
 			r.OnStart()
 		}
-		return f.restart(ctx, hosts, r)
+		return f.RestartLocked(ctx, hosts, r)
 	})
 }
 
@@ -92,7 +94,8 @@ func (f *Fleet) Locked(ctx context.Context, hosts map[string]remote.Host, do fun
 	return do()
 }
 
-func (f *Fleet) restart(ctx context.Context, hosts map[string]remote.Host, r Restart) error {
+// RestartLocked is like [Fleet.Restart] for a caller that has locked the pending machines.
+func (f *Fleet) RestartLocked(ctx context.Context, hosts map[string]remote.Host, r Restart) error {
 	g := r.Guard
 	all := maps.Clone(hosts)
 	maps.Copy(all, r.Unlocked)
@@ -102,6 +105,9 @@ func (f *Fleet) restart(ctx context.Context, hosts map[string]remote.Host, r Res
 		Switch: func(ctx context.Context, name string) error {
 			return f.RunSwitch(ctx, hosts[name], restartPlan(name, r.Unit), r.Step)
 		},
+	}
+	if r.Switch != nil {
+		roll.Switch = r.Switch
 	}
 	if r.Reboots != nil {
 		roll.Switch = func(ctx context.Context, name string) error { return f.reboot(ctx, hosts[name], r, name) }
@@ -115,7 +121,7 @@ func (f *Fleet) restart(ctx context.Context, hosts map[string]remote.Host, r Res
 		return err
 	}
 	attachWitness(ctx, &roll, r.Canary)
-	crashes := crashReporter{fleet: f, hosts: hosts, units: r.Watched, warn: r.OnCrash}
+	crashes := crashReporter{machines: f.runners(hosts), units: r.Watched, warn: r.OnCrash}
 	return crashes.run(ctx, roll)
 }
 

@@ -213,7 +213,7 @@ func TestSwitchOver_SkipsJoinedIfNothingStarts(t *testing.T) {
 	if err := f.switchOver(t.Context(), targets, plans, neverJoined{backwards{calls: &calls}}, Change{}); err != nil {
 		t.Error(err)
 	}
-	if want := []string{"before a", "after a", "healthy"}; !slices.Equal(calls, want) {
+	if want := []string{"before a", "before a", "after a", "healthy"}; !slices.Equal(calls, want) {
 		t.Errorf("asked %q, want %q", calls, want)
 	}
 	calls = nil

@@ -109,7 +109,7 @@ func (f *Fleet) advance(ctx context.Context, s Step, targets, reachable map[stri
 		for _, name := range s.On {
 			hosts[name] = all[name].Host
 		}
-		return f.restart(ctx, hosts, Restart{Unit: s.Restart, Pending: s.On, Guard: s.Gates, Canary: change.Canary, Pacing: change.Pacing, Step: change.Step, Gate: change.Gate})
+		return f.RestartLocked(ctx, hosts, Restart{Unit: s.Restart, Pending: s.On, Guard: s.Gates, Canary: change.Canary, Pacing: change.Pacing, Step: change.Step, Gate: change.Gate})
 	}
 	now := map[string]Target{}
 	for name, state := range s.States {

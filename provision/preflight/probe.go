@@ -205,7 +205,10 @@ path() {
 logs() { # PATH: directories in it that are no partition's log (LogManager.loadLogs)
   for d in "$1"/*/ "$1"/.[!.]*/; do
     d=${d%/} n=${d##*/}
-    case $n in *-[0-9]* | remote-log-index-cache) continue ;; esac
+    case $n in
+    ?*-[0-9]*.*-delete | ?*-[0-9]*.*-future | ?*-[0-9]*.*-stray | remote-log-index-cache) continue ;;
+    ?*-[0-9]*) case ${n##*-} in '' | *[!0-9]*) ;; *) continue ;; esac ;;
+    esac
     [ ! -d "$d" ] || row stranger "$1" "$n"
   done | head -n 20
 }

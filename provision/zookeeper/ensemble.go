@@ -92,7 +92,7 @@ func (e Ensemble) Conditions() rollout.Conditions {
 func (e Ensemble) Healthy(ctx context.Context) error { return Check(e.ProbeAll(ctx)).Err() }
 
 // CanStop is the health gate before a machine is changed. A member that is or may be serving can be stopped
-// only while all others are serving, and all have the same data and intact files.
+// only while all others are serving.
 // A member that is not serving can always be stopped, because the change may
 // be what repairs it. Differing server lists are tolerated, because they converge by the end of a change.
 func (e Ensemble) CanStop(ctx context.Context, machine string) error {
@@ -107,10 +107,7 @@ func (e Ensemble) CanStop(ctx context.Context, machine string) error {
 		}
 		return f.Err()
 	}
-	if err := e.checkListsUpdated(ctx, results, machine); err != nil {
-		return err
-	}
-	return e.checkData(ctx, results)
+	return e.checkListsUpdated(ctx, results, machine)
 }
 
 // unresponsive reports whether the machine's member did not respond but may still be serving.

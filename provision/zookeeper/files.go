@@ -7,6 +7,7 @@ import (
 	"path"
 	"strconv"
 	"strings"
+	"time"
 
 	"weir/provision/machine/unit"
 	"weir/provision/remote"
@@ -49,6 +50,8 @@ type storedData struct {
 	// snapshot is the name of the newest complete snapshot. incomplete is the name of a newer one, which a start skips.
 	snapshot, incomplete string
 	spans                []span
+	// syncTimeout is syncLimit ticks.
+	syncTimeout time.Duration
 	// epochs holds the values of the epoch files, by name.
 	epochs map[string]uint64
 }
@@ -69,6 +72,9 @@ func parseFiles(output string) (d storedData, err error) {
 		switch f := strings.Split(strings.TrimSuffix(line, "\n"), "\t"); {
 		case f[0] == "legacy":
 			d.legacy = true
+		case f[0] == "sync" && len(f) == 2:
+			millis, _ := strconv.ParseUint(f[1], 10, 16) // at most a minute
+			d.syncTimeout = time.Duration(millis) * time.Millisecond
 		case f[0] == "user" && len(f) == 2:
 			d.user = remote.Plain(f[1])
 		case f[0] == "incomplete" && len(f) == 2:

@@ -7,6 +7,7 @@ setting() { sed -n "s|^$1=\(/.*[^/]\)/*\$|\1/version-2|p" -- "$config" 2>/dev/nu
 : "${snapshots:=$(setting dataDir)}" "${snapshots:=$data/version-2}" "${logs:=$(setting dataLogDir)}" "${logs:=$snapshots}"
 cd /
 printf 'directories\t%s\t%s\n' "$snapshots" "$logs"
+awk -F = '{ value[$1] = $2 } END { printf "sync\t%d\n", value["tickTime"] * value["syncLimit"] }' "$config" 2>/dev/null
 installation
 needs -r "$data/myid"
 program=$(property ExecStart | sed -n 's|^{ path=\(/[^ ]*\) ;.*|\1|p')

@@ -117,29 +117,38 @@ func (e Ensemble) inspectMemories(ctx context.Context, serving []*Inspected) (co
 	return committed
 }
 
+// lastingDamage returns the damage that a later read confirms. A follower applies a commit without waiting for its own log, so the end
+// of that log may be missing for as long as the leader tolerates, which is syncLimit ticks.
 func (e Ensemble) lastingDamage(ctx context.Context, m Inspected, committed []uint64) (Damage, error) {
 	found := m.files.damage(m.Status.ZxID, committed)
-	if found == (Damage{}) {
-		return found, nil
+	deadline := time.Now().Add(timeout.Scaled(ctx, m.files.syncTimeout))
+	for unwritten := true; found != (Damage{}) && unwritten; {
+		if err := timeout.Pause(ctx, rescanDelay); err != nil {
+			return Damage{}, err
+		}
+		late := time.Now().After(deadline)
+		again, err := e.readFiles(ctx, m.ProbeResult)
+		if err != nil {
+			return Damage{}, err
+		}
+		found = found.confirmedBy(again.damage(m.Status.ZxID, committed))
+		unwritten = !late && found.Data != "" && again.last() < m.Status.ZxID
 	}
-	if err := timeout.Pause(ctx, rescanDelay); err != nil {
-		return Damage{}, err
-	}
-	again, err := e.readFiles(ctx, m.ProbeResult)
-	if err != nil {
-		return Damage{}, err
-	}
-	return found.confirmedBy(again.damage(m.Status.ZxID, committed)), nil
+	return found, nil
 }
 
 // refusal returns a permanent error for the first member that has a problem.
 func (all Inspection) refusal() error {
 	for _, m := range all {
 		if m.Problem() != "" {
-			return backoff.Permanent(hint.Wrap(fmt.Errorf("zookeeper on %s: %s", m.Member.Machine, m.Problem()), hintDoctor))
+			return m.refusal(m.Problem())
 		}
 	}
 	return nil
+}
+
+func (m Inspected) refusal(problem string) error {
+	return backoff.Permanent(hint.Wrap(fmt.Errorf("zookeeper on %s: %s", m.Member.Machine, problem), hintDoctor))
 }
 
 func (all Inspection) unchecked() error {
@@ -151,10 +160,26 @@ func (all Inspection) unchecked() error {
 	return nil
 }
 
-// checkData returns an error unless the members that stay in the ensemble agree, and can restart. It ignores their installation,
+// CheckRestart returns an error before a restart of the machines that changes no file, if one of them is a member and any member has a problem.
+func (e Ensemble) CheckRestart(ctx context.Context, machines []string) error {
+	if !slices.ContainsFunc(e.Members, func(m Member) bool { return slices.Contains(machines, m.Machine) }) {
+		return nil
+	}
+	all := e.Inspect(ctx, e.ProbeAll(ctx))
+	for _, m := range all {
+		if m.Damage.Installation != "" {
+			return m.refusal(m.Damage.Installation)
+		}
+	}
+	return all.refusal()
+}
+
+// CheckData returns an error unless the members that stay in the ensemble agree, and can restart. It ignores their installation,
 // because the change may be what restores it.
-func (e Ensemble) checkData(ctx context.Context, results []ProbeResult) error {
-	if e.Runner == nil {
+func (e Ensemble) CheckData(ctx context.Context, machines []string) error {
+	e = e.during(machines[0], true) // members never stop in batches
+	results := e.ProbeAll(ctx)
+	if e.Runner == nil || safeToStop(results, machines[0]) {
 		return nil
 	}
 	staying := e.Inspect(ctx, results).with(func(m Inspected) bool {

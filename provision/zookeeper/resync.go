@@ -113,7 +113,7 @@ func (r Resync) Run(ctx context.Context) error {
 	return rollout.Run(ctx, rollout.Rollout{
 		Running: []string{name},
 		Order:   func(context.Context, []string) ([]rollout.Turn, error) { return []rollout.Turn{{Machine: name}}, nil },
-		Before:  func(ctx context.Context, _ string) error { return backoff.Permanent(r.checkSpared(ctx)) },
+		Before:  r.mayStop,
 		Switch:  r.replace, After: r.checkSynchronized, Observe: r.Observe,
 	})
 }
@@ -121,6 +121,14 @@ func (r Resync) Run(ctx context.Context) error {
 func (r Resync) inspect(ctx context.Context) (Inspection, Inspected) {
 	all := r.Ensemble.Inspect(ctx, r.Ensemble.ProbeAll(ctx))
 	return all, all[slices.Index(r.Ensemble.Members, r.Member.Member)]
+}
+
+func (r Resync) mayStop(ctx context.Context, name string) error {
+	all, own := r.inspect(ctx)
+	if own.IsServing() && own.Unchecked == nil && !own.NeedsResync() {
+		return backoff.Permanent(hint.Wrap(fmt.Errorf("zookeeper on %s keeps its data, which is intact now", name), "check the latency of its disk, and run the command again"))
+	}
+	return backoff.Permanent(all.canResync(own))
 }
 
 func (r Resync) checkSpared(ctx context.Context) error {

@@ -143,11 +143,11 @@ func TestDamage_DuringUpdate_Soak(t *testing.T) {
 	on(t, c.machine(1), "cd "+kafkaData+"/ledger-0 && rm $(ls *.log | sed -n 2p)")
 	want := c.mainPIDs(t, "weir-kafka")
 	c.save(t, "resume", "")
-	wantAll(t, (<-done).all(), "machine node-1: "+kafkaData+"/ledger-0/", "move the damaged replicas")
+	wantAll(t, (<-done).all(), "machine node-1: "+kafkaData+"/ledger-0/", "ops repair")
 	if got := c.mainPIDs(t, "weir-kafka"); !slices.Equal(got, want) {
 		t.Fatalf("got the broker PIDs %v, want %v", got, want)
 	}
-	on(t, c.machine(1), "systemctl stop weir-kafka && mv "+kafkaData+"/ledger-0 /var/tmp && systemctl start weir-kafka")
+	c.must(t, 0, "repair --yes --no-verify")
 	c.must(t, 0, "verify --exit-when-healthy --interval 1s --timeout 90s --only partitions")
 	c.mustOps(t, 0, "up", "--yes", "--no-verify")
 	c.rollAll(t)

@@ -18,6 +18,7 @@ import (
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/procedure/safety"
 	"weir/provision/remote/timeout"
 )
 
@@ -129,7 +130,7 @@ func electPreferredLeaders(ctx context.Context, session *opsconn.Session) error 
 	defer admin.Close()
 	ctx, cancel := timeout.Limit(ctx, electionTimeout)
 	defer cancel()
-	return admin.ElectPreferred(ctx)
+	return safety.ElectPreferred(ctx, admin)
 }
 
 // electionTimeout bounds a leader election, which takes the controller tens of milliseconds.

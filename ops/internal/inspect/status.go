@@ -70,7 +70,7 @@ exit code. It omits the "listeners" and "cleaner" checks, which are too costly t
 			return a.watchStatus(c.Context(), s, added, edits, interval, *format)
 		}
 		traffic := status.SampleTraffic(c.Context(), s, status.TrafficSample)
-		found := a.collectStatus(c.Context(), s, added)
+		found := a.collectStatus(c.Context(), s, added, verify.Options{})
 		found.Traffic = traffic()
 		return a.showStatus(c.Context(), s.Cluster, found, edits, *format)
 	}
@@ -91,12 +91,12 @@ func (a commands) addedSession(ctx context.Context, c inventory.Cluster) (status
 
 // collectStatus returns the status of the cluster, including its unfinished procedures and the machines that they
 // have added.
-func (a commands) collectStatus(ctx context.Context, s *opsconn.Session, added status.Added, skip ...string) status.Status {
+func (a commands) collectStatus(ctx context.Context, s *opsconn.Session, added status.Added, o verify.Options) status.Status {
 	machines := make(chan []status.Machine, 1)
 	go func() { machines <- added.Probe(ctx) }()
 	var found status.Status
 	unfinished := a.UnfinishedWith(ctx, s, func(f *procedure.Facts) {
-		found, _ = verify.Assess(ctx, s, verify.Options{Skip: skip}.With(*f), 0)
+		found, _ = verify.Assess(ctx, s, o.With(*f), 0)
 		found.AddFacts(f)
 	})
 	found.AddUnfinished(unfinished, <-machines)
@@ -127,8 +127,9 @@ const clearScreen = "\x1b[H\x1b[2J"
 // watchStatus prints the status repeatedly. On a terminal, it redraws in place.
 func (a commands) watchStatus(ctx context.Context, s *opsconn.Session, added status.Added, edits []string, interval time.Duration, f app.Format) (last error) {
 	traffic := status.SampleTraffic(ctx, s, status.TrafficSample)
+	checks := verify.Options{Skip: []string{verify.Listeners, verify.Cleaner}, ZooKeeperData: new(verify.RecentInspection)}
 	for ctx.Err() == nil {
-		found := a.collectStatus(ctx, s, added, verify.Listeners, verify.Cleaner)
+		found := a.collectStatus(ctx, s, added, checks)
 		found.Traffic = traffic()
 		if ctx.Err() != nil { // discard the incomplete status
 			break

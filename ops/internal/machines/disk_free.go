@@ -13,6 +13,7 @@ import (
 	"weir/ops/internal/machines/reclaim"
 	"weir/ops/internal/machines/rollcmd"
 	"weir/ops/internal/opsconn"
+	"weir/provision/fleet"
 	"weir/provision/fleet/health"
 	"weir/provision/inventory"
 	"weir/provision/kafka/procedure"
@@ -141,7 +142,9 @@ func (a commands) confirmFree(name string, plan reclaim.Plan, consent *app.Conse
 func (a commands) runFree(ctx context.Context, b reclaim.Broker, plan reclaim.Plan, log *runlog.Log) error {
 	progress := a.Console.NewProgress()
 	defer progress.StartHeartbeat("checking the replicas")()
-	err := b.Run(ctx, plan, observe(progress, nil, log))
+	f, closeFleet := newFleet(a.App)
+	defer closeFleet()
+	err := b.Run(ctx, f, plan, fleet.Pacing{}, observe(a.App, progress, nil, log))
 	for _, failed := range runlog.Failures(err) {
 		log.Write(runlog.Entry{Failure: &failed})
 	}

@@ -145,7 +145,7 @@ func (a commands) runTrim(ctx context.Context, s *opsconn.Session, plan trim.Pla
 	defer gates.Close()
 	progress := a.Console.NewProgress()
 	stop := progress.StartHeartbeat("freeing the disks")
-	missing, err := plan.Run(ctx, s, gates, observe(progress, nil, log))
+	missing, err := plan.Run(ctx, s, gates, observe(a.App, progress, nil, log))
 	stop()
 	for _, failed := range runlog.Failures(err) {
 		log.Write(runlog.Entry{Failure: &failed})

@@ -18,7 +18,7 @@ func (a commands) resumeRebuild(ctx context.Context, b reclaim.Broker, m invento
 	return a.changeMachine(ctx, b.Session, m, func(_ remote.Runner, log *runlog.Log) error {
 		progress := a.Console.NewProgress()
 		defer progress.StartHeartbeat("checking the replicas")()
-		err := b.Resume(ctx, observe(progress, nil, log))
+		err := b.Resume(ctx, observe(a.App, progress, nil, log))
 		if err == nil {
 			a.Println("the broker on " + m.Name + " is running and in sync")
 		}

@@ -18,6 +18,7 @@ import (
 	"weir/ops/internal/machines/maintenance"
 	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
+	"weir/provision/fleet"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/procedure"
@@ -143,6 +144,7 @@ func (a commands) runMaintenance(ctx context.Context, r maintenance.Request, pla
 	}
 	what := fmt.Sprintf("%s maintenance on %s, and change the leader of %s", r.Verb(), r.Machine, phrase.Count(expected.Elected, "partition"))
 	return a.Change(ctx, consent, what, func() error {
+		defer fleet.WatchCrashes(ctx, r.Admin.Machines().All, kafka.Unit, a.Console.Warn)()
 		d, err := r.Run(ctx, plan)
 		if d == nil {
 			return err

@@ -1,6 +1,7 @@
 package machines
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -10,68 +11,109 @@ import (
 	"weir/ops/internal/machines/reclaim"
 	"weir/ops/internal/machines/rollcmd"
 	"weir/ops/internal/opsconn"
+	"weir/provision/fleet"
 	"weir/provision/fleet/health"
-	"weir/provision/kafka/cluster"
-	"weir/provision/machine"
+	"weir/provision/kafka/procedure/receipt/probe"
+	"weir/provision/kafka/procedure/safety"
 	"weir/provision/machine/journal"
 	"weir/provision/message/phrase"
-	"weir/provision/remote/timeout"
+	"weir/provision/remote"
 	"weir/provision/workstation/runlog"
 )
 
-// RebuildGaps offers to rebuild the replicas that are missing records or files, one broker at a time. It is a step of a logged run.
-// It calls done for each broker.
-func RebuildGaps(ctx context.Context, a *app.App, s *opsconn.Session, consent *app.Consent, done func(machine string, replicas int)) error {
+// Rebuild offers to rebuild the replicas that are missing records or files, one broker at a time. It is a step of a logged run.
+type Rebuild struct {
+	*app.App
+	Consent *app.Consent
+	// Early does nothing unless all brokers are registered and scanned, because a later step may repair that.
+	Early bool
+	// Done is called for each broker.
+	Done func(machine string, replicas int)
+}
+
+// Run fails if a serving broker cannot be scanned, even if the others have no defect.
+func (r Rebuild) Run(ctx context.Context, s *opsconn.Session) error {
 	if s.RequireFeature(opsconn.AdminFeatures) != nil {
 		return nil
 	}
-	gates, err := rollcmd.NewBrokers(s, false, func(name string, found health.Findings) { a.Console.Warn(name + ": " + found.Err().Error()) })
+	gates, err := rollcmd.NewBrokers(s, false, func(name string, found health.Findings) { r.Console.Warn(name + ": " + found.Err().Error()) })
 	if err != nil {
 		return err
 	}
 	defer gates.Close()
-	limited, cancel := timeout.Limit(ctx, app.ReadTimeout)
-	defer cancel()
-	defects, err := reclaim.FindDefects(limited, s, gates.Admin)
-	if err != nil && !consent.DryRun { // before the repair, the brokers may be down
-		a.Console.Warn("cannot compare the replicas with their leaders: " + err.Error())
+	facts, err := gates.Observed().Observe(ctx, safety.Intent{Action: safety.Discard, Path: safety.Rebuild})
+	if r.Early && (len(facts.View.Brokers) < len(gates.Brokers) || facts.Unscanned() != nil) {
+		return nil
 	}
-	var errs []error
-	for _, name := range slices.Sorted(maps.Keys(gates.Brokers)) {
-		own := defects.Of(gates.Brokers[name])
-		if len(own) == 0 {
-			continue
-		}
-		what := "restart the broker on " + name + " to rebuild " + phrase.Count(len(own), "replica")
-		a.Console.Warn(defects.Describe(gates.Brokers[name]) + "; the repair must " + what)
-		yes, err := a.Confirm(consent, what)
-		if yes {
-			err = rebuildGapsOf(ctx, a, reclaim.Broker{Session: s, Gates: gates, Machine: name}, func() { done(name, len(own)) })
-		}
-		// A broker may be able to stop once a later one has been rebuilt.
-		if errs = append(errs, err); err != nil && !errors.Is(err, cluster.ErrGap) && !errors.Is(err, reclaim.ErrNoSource) {
-			break
-		}
+	if err = cmp.Or(err, facts.GapsUnknown); err != nil && !r.Consent.DryRun { // before the repair, the brokers may be down
+		r.Console.Warn("cannot compare the replicas with their leaders: " + err.Error())
 	}
-	return errors.Join(errs...)
-}
-
-func rebuildGapsOf(ctx context.Context, a *app.App, b reclaim.Broker, done func()) error {
-	lock, err := machine.Acquire(ctx, b.Session.On(b.Machine), runlog.Begin{}.WithCurrentProcess().Holder())
-	if err != nil {
+	if err := facts.Unscanned(); err != nil {
 		return err
 	}
-	defer lock.Release()
+	// A broker may be able to stop once a later one has been rebuilt.
+	for pending := slices.Sorted(maps.Keys(gates.Brokers)); ; {
+		var refused []string
+		var refusals []error
+		for _, name := range pending {
+			if err := r.offer(ctx, reclaim.Broker{Session: s, Gates: gates, Machine: name}, facts); errors.Is(err, safety.ErrUnsafe) {
+				refused, refusals = append(refused, name), append(refusals, err)
+			} else if err != nil {
+				return err
+			}
+		}
+		if len(refused) == len(pending) {
+			return errors.Join(refusals...)
+		}
+		pending = refused
+	}
+}
+
+func (r Rebuild) offer(ctx context.Context, b reclaim.Broker, facts safety.Facts) error {
+	id := b.Gates.Brokers[b.Machine]
+	if len(facts.PlanRebuild(id).Partitions) == 0 {
+		return nil
+	}
 	plan, err := b.PlanDefects(ctx)
 	if err != nil || !plan.Restarts() {
 		return err
 	}
-	journal.Record(ctx, b.Session.On(b.Machine), a.CommandLine())
-	progress := a.Console.NewProgress()
-	stop := progress.StartHeartbeat("rebuilding the replicas")
-	err = b.Run(ctx, plan, observe(progress, nil, a.Log()))
-	if stop(); err == nil {
-		done()
+	what := "restart the broker on " + b.Machine + " to rebuild " + phrase.Count(len(plan.Deletions()), "replica")
+	r.Console.Warn(facts.DescribeDefects(id) + "; the repair must " + what)
+	if yes, err := r.Confirm(r.Consent, what); !yes {
+		return err
 	}
-	return err
+	if err := r.rebuild(ctx, b, plan); err != nil {
+		return err
+	}
+	r.Done(b.Machine, len(plan.Deletions()))
+	return nil
+}
+
+func (r Rebuild) rebuild(ctx context.Context, b reclaim.Broker, plan reclaim.Plan) error {
+	m, err := b.Session.Cluster.Machine(b.Machine)
+	if err != nil {
+		return err
+	}
+	project, err := r.Project()
+	if err != nil {
+		return err
+	}
+	f, closeFleet := newFleet(r.App)
+	defer closeFleet()
+	progress := r.Console.NewProgress()
+	defer progress.StartHeartbeat("rebuilding the replicas")()
+	return f.Locked(ctx, map[string]remote.Host{m.Name: m.Host}, func() error {
+		journal.Record(ctx, b.Session.On(b.Machine), r.CommandLine())
+		return r.WithReceipt(ctx, b.Session.Cluster.Kafka, b.Gates.Admin, nil, r.Log(), r.Println, func(canary *probe.Probe) error {
+			pacing := rollcmd.Pacing(b.Session.Cluster, rollcmd.Options{Stack: r.Stack, Dir: project.Root})
+			return b.Run(ctx, f, plan, pacing, observe(r.App, progress, canary, r.Log()))
+		})
+	})
+}
+
+// newFleet has its own connections, because a session's short timeouts are meant for interactive queries.
+func newFleet(a *app.App) (_ *fleet.Fleet, closeFleet func()) {
+	pool := a.Machines(remote.NewPool())
+	return &fleet.Fleet{Pool: pool, Holder: runlog.Begin{}.WithCurrentProcess().Holder()}, func() { pool.Close() }
 }

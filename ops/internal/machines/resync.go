@@ -77,7 +77,7 @@ func resync(ctx context.Context, a *app.App, s *opsconn.Session, r zookeeper.Res
 	journal.Record(ctx, on, a.CommandLine())
 	progress := a.Console.NewProgress()
 	defer progress.StartHeartbeat("resynchronizing ZooKeeper")()
-	observers := observe(progress, nil, a.Log())
+	observers := observe(a, progress, nil, a.Log())
 	r.Report, r.Observe = observers.Step, observers.Gate
 	if err := r.Run(ctx); err != nil || r.Member.Diverged == "" || s.Cluster.Kafka == nil {
 		return err

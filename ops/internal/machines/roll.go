@@ -28,10 +28,12 @@ import (
 	"weir/provision/fleet/rollout"
 	"weir/provision/kafka/procedure"
 	"weir/provision/kafka/procedure/receipt/probe"
+	"weir/provision/kafka/procedure/safety"
 	"weir/provision/machine"
 	"weir/provision/message/hint"
 	"weir/provision/message/phrase"
 	"weir/provision/remote"
+	"weir/provision/workstation/consent"
 	"weir/provision/workstation/runlog"
 )
 
@@ -39,6 +41,7 @@ import (
 type rollFlags struct {
 	rollcmd.Options
 	underReplicated, dry, yes, outage bool
+	unscanned                         []string
 	format                            *app.Format
 }
 
@@ -104,6 +107,7 @@ rolling reboot began are skipped. Only machines that run nothing but a broker re
 	flags.StringVar(&f.Reason, "reason", "", "reason for the restart, recorded in the run log")
 	flags.BoolVar(&f.StartOver, "no-resume", false, "start over instead of resuming an unfinished rolling restart")
 	flags.BoolVar(&f.underReplicated, "allow-under-replicated", false, "do not wait for under-replicated partitions that this restart does not put at risk, nor for the connections of a broker that is cut off")
+	flags.StringSliceVar(&f.unscanned, "allow-unscanned", nil, consent.UnscannedUsage)
 	flags.DurationVar(&f.Timeout, "timeout", 0, "how long a health check waits without progress (default 4m), and how long a machine may take to boot (default 10m)")
 	flags.BoolVar(&f.dry, "dry-run", false, "print the restart order and health checks without restarting anything")
 	flags.BoolVarP(&f.yes, "yes", "y", false, "skip the confirmation prompt")
@@ -135,6 +139,7 @@ func (f rollFlags) resumeCommand() string {
 		{f.IfRequired, "if-required"},
 		{len(f.Only) > 0, "only " + remote.Quote(strings.Join(f.Only, ","))},
 		{f.underReplicated, "allow-under-replicated"},
+		{len(f.unscanned) > 0, "allow-unscanned " + remote.Quote(strings.Join(f.unscanned, ","))},
 		{f.Timeout != 0, "timeout " + f.Timeout.String()},
 	} {
 		if flag.set {
@@ -176,7 +181,7 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 			return err
 		}
 		defer brokers.Close()
-		brokers.Replicas.Disks, brokers.Replicas.CanRebuild = brokers.Disks, true
+		brokers.Inspection.Unscanned = f.unscanned
 	}
 	unfinished := a.Unfinished(ctx, s)
 	// The plan shows which rolling restart is resumed.
@@ -295,9 +300,8 @@ func (a commands) confirmRoll(plan rollcmd.Plan, yes bool) error {
 }
 
 func (a commands) runRoll(ctx context.Context, s *opsconn.Session, plan rollcmd.Plan, f rollFlags, w fleet.Canary, log *runlog.Log) error {
-	// Use a separate pool, because the session's short timeouts are meant for interactive queries.
-	pool := a.Machines(remote.NewPool())
-	defer pool.Close()
+	machines, closeFleet := newFleet(a.App)
+	defer closeFleet()
 	progress := a.Console.NewProgress()
 	defer progress.StartHeartbeat("checking the servers")()
 	done := phrase.Count(plan.Restarts(), "server") + " restarted"
@@ -311,12 +315,11 @@ func (a commands) runRoll(ctx context.Context, s *opsconn.Session, plan rollcmd.
 			a.Console.Warn(err.Error())
 		}
 	}
-	observers := observe(progress, w, log)
-	crashed := map[string]bool{}
+	observers := observe(a.App, progress, w, log)
+	crashed, warn := map[string]bool{}, observers.Crashed
 	observers.Crashed = func(machine, text string) {
 		crashed[machine] = true
-		log.Write(runlog.Entry{Warning: machine + ": " + text})
-		a.Console.Warn(machine + ": " + text)
+		warn(machine, text)
 	}
 	observers.Locked = func() { save(a.Rolls(s).Begin) }
 	observers.Started = func(r runlog.Roll) {
@@ -324,7 +327,7 @@ func (a commands) runRoll(ctx context.Context, s *opsconn.Session, plan rollcmd.
 		log.Write(runlog.Entry{Roll: &r})
 		begun = append(begun, record.Roll{Roll: r, Run: log.ID()})
 	}
-	err := rollcmd.Run(ctx, &fleet.Fleet{Pool: pool, Holder: runlog.Begin{}.WithCurrentProcess().Holder()}, s, plan, f.Options, observers)
+	err := rollcmd.Run(ctx, machines, s, plan, f.Options, observers)
 	if err == nil && len(begun) > 0 {
 		save(a.Rolls(s).Finish)
 	}
@@ -333,6 +336,9 @@ func (a commands) runRoll(ctx context.Context, s *opsconn.Session, plan rollcmd.
 	}
 	if ctx.Err() != nil {
 		return hint.Wrap(errors.New("the rolling restart was interrupted"), "to resume, rerun `%s`", f.resumeCommand())
+	}
+	if errors.Is(err, safety.ErrUnsafe) {
+		return hint.Wrap(err, "then rerun `%s`", f.resumeCommand())
 	}
 	if err != nil {
 		return hint.Wrap(err, "find the cause with `ops doctor` and fix it, then rerun `%s` to resume", f.resumeCommand())
@@ -347,7 +353,7 @@ func (a commands) runRoll(ctx context.Context, s *opsconn.Session, plan rollcmd.
 }
 
 // observe returns observers that print and log the steps of a rolling restart.
-func observe(progress *ui.Progress, w fleet.Canary, log *runlog.Log) rollcmd.Observers {
+func observe(a *app.App, progress *ui.Progress, w fleet.Canary, log *runlog.Log) rollcmd.Observers {
 	gates, logStep := runlog.Gates(log.Write), app.LogSteps(log)
 	showWith := func(show func(who, what string)) func(machine, text string) {
 		return func(machine, text string) { show(cmp.Or(machine, "cluster"), table.Clean(text)) }
@@ -355,6 +361,10 @@ func observe(progress *ui.Progress, w fleet.Canary, log *runlog.Log) rollcmd.Obs
 	display := rollout.Display(showWith(progress.RecordActivity), showWith(progress.Step))
 	return rollcmd.Observers{
 		Canary: w,
+		Crashed: func(machine, text string) {
+			log.Write(runlog.Entry{Warning: machine + ": " + text})
+			a.Console.Warn(machine + ": " + text)
+		},
 		Step: func(e machine.Event) {
 			logStep(e)
 			progress.Step(e.Machine, e.Step.String())

@@ -11,6 +11,7 @@ import (
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/data/storage"
 	"weir/provision/kafka/procedure/peers"
+	"weir/provision/kafka/procedure/safety"
 	"weir/provision/remote"
 	"weir/provision/remote/address"
 )
@@ -90,11 +91,7 @@ func (s *Session) ControllerDisks() map[string]storage.Disk {
 }
 
 // Node is a broker or a dedicated controller.
-type Node struct {
-	ID      int32
-	Machine string
-	Disk    storage.Disk
-}
+type Node = safety.Node
 
 // Nodes returns the nodes whose directories are known, in the order of their machines.
 func (s *Session) Nodes() (all []Node) {
@@ -106,10 +103,10 @@ func (s *Session) Nodes() (all []Node) {
 	for _, m := range s.Cluster.Machines {
 		if disk, has := brokers[m.Name]; has {
 			disk.Unit = k.Unit
-			all = append(all, Node{k.Brokers[m.Name], m.Name, disk})
+			all = append(all, Node{ID: k.Brokers[m.Name], Machine: m.Name, Disk: disk})
 		}
 		if disk := controllers[m.Name]; disk.Dir != "" {
-			all = append(all, Node{k.Controllers.Members[m.Name], m.Name, disk})
+			all = append(all, Node{ID: k.Controllers.Members[m.Name], Machine: m.Name, Disk: disk})
 		}
 	}
 	return all

@@ -79,6 +79,7 @@ var hazards = map[string]func(*session, int){
 	"shorten-logs":      onMachine((*model.World).ShortenLogs),
 	"delete-logs":       onMachine((*model.World).DeleteLogs),
 	"unchecked":         onMachine((*model.World).RemoveStartCheck),
+	"fill":              onMachine((*model.World).Fill),
 	"unmount":           onMachine((*model.World).Unmount),
 	"mount":             onMachine((*model.World).Mount),
 	"reinstall":         onMachine((*model.World).Reinstall),

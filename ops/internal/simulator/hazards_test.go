@@ -94,21 +94,33 @@ var hazardous = map[string]string{
 	// Damaged files.
 	"a deleted segment is rebuilt before a restart":   "plain:1 deleted-segment:m3 roll fails=0.log_is_missing avoids=restart" + rebuildGaps + " roll succeeds",
 	"no replica is rebuilt from a damaged leader":     "plain:1 expire:m3 deleted-segment:m1 deleted-segment:m2 ops_repair_--yes_--no-verify fails=intact avoids=stopping",
-	"no voter stops while another has a damaged file": "plain:1 empty-quorum-state:m2 heap up fails=may_not_survive avoids=restart",
+	"no voter stops while another has a damaged file": "plain:1 empty-quorum-state:m2 heap up refused=quorum-state ops_roll_--yes_--only=m1 fails=may_not_survive avoids=restart",
+
+	// Brokers that cannot be scanned, and ways out of a refusal. safety_test.go crosses all paths with all hazards.
+	"consent allows a roll without a scan":    "zookeeper:1 failing-scan:m3 ops_roll_--yes_--only=m1 refused=--allow-unscanned_m3 ops_roll_--yes_--allow-unscanned=m3 succeeds prints=cannot_inspect",
+	"consent allows an update without a scan": "plain:1 failing-scan:m3 heap up refused=--allow-unscanned_m3 ops_up_--yes_--allow-unscanned=m3 succeeds",
+	"a machine that is down needs no consent": noReplicas4 + "off:m4 wait ops_roll_--yes_--only=m1_--timeout=20s makes=m1:_restart omits=unscanned",
+	"a repair fails if a scan fails":          "plain:1 failing-scan:m3 ops_repair_--yes_--no-verify fails=cannot_inspect",
+	"two damaged brokers are rebuilt in turn": "zookeeper:1 deleted-directory:m1 deleted-directory:m2" + rebuildGaps + " roll succeeds",
+	"an unfinished update allows a rebuild":   "plain:1 heap restart>kill up wait deleted-directory:m1 deleted-directory:m3 up fails=ops_repair ops_repair_--yes fails=only_the_damaged up succeeds",
+	"a damaged broker can be drained":         "four:1 deleted-segment:m4 drain passes",
+	"a damaged machine can be replaced":       "plain:1 deleted-directory:m2 replace:m2 up succeeds",
+	"a rebuild reports another crash":         "dedicated:1 deleted-segment:m1 m1:_start>crash:m3 ops_repair_--yes_--no-verify prints=m3:_weir-kafka.service_crashed",
+	"maintenance reports a crash":             "dedicated:1 elect>crash:m3 ops_maintenance_enable_m1_--yes prints=m3:_weir-kafka.service_crashed",
 
 	// Damage in ZooKeeper mode. The member on m3 leads.
 	"a deleted segment blocks an update":            "zookeeper:1 deleted-segment:m3 heap up refused=0.log_is_missing pulumi-up refused=0.log_is_missing" + rebuildGaps + " up succeeds",
 	"a deleted segment blocks a KRaft update":       "plain:1 deleted-segment:m3 heap up refused=0.log_is_missing",
-	"a deleted segment blocks a resumed update":     "zookeeper:1 heap restart>kill up wait deleted-segment:m3 up fails=systemctl_stop avoids=restart stop:m3 wait move-replicas:m3 up succeeds",
+	"a deleted segment blocks a resumed update":     "zookeeper:1 heap restart>kill up wait deleted-segment:m3 up fails=ops_repair avoids=restart ops_repair_--yes makes=delete_the_replicas up succeeds",
 	"a deleted segment also blocks another broker":  "zookeeper:1 deleted-segment:m3 ops_roll_--yes_--only=m1 refused=0.log_is_missing" + rebuildGaps + " roll succeeds",
-	"an update stops when a segment is deleted":     "zookeeper:1 heap m2:_restart>deleted-segment:m1 up fails=start_it_again avoids=m[13]:_restart stop:m1 wait move-replicas:m1 start:m1 wait up succeeds",
+	"an update stops when a segment is deleted":     "zookeeper:1 heap m2:_restart>deleted-segment:m1 up fails=ops_repair avoids=m[13]:_restart stop:m1 wait move-replicas:m1 start:m1 wait up succeeds",
 	"a KRaft update stops for a deleted segment":    "plain:1 heap restart>deleted-segment:m1 up fails=0.log_is_missing",
 	"a roll stops when a segment is deleted":        "zookeeper:1 restart>deleted-segment:m3 ops_roll_--yes fails=0.log_is_missing avoids=m3:_restart" + rebuildGaps + " roll succeeds",
 	"a damaged last copy keeps its broker running":  "single:1 deleted-segment:m1 heap up refused=keep_the_broker_on_m1 pulumi-up refused=keep_the_broker_on_m1",
 	"no member restarts while one is damaged":       "zookeeper:1 damage-member:m1 ops_roll_--yes_--zookeeper refused=m1.*checksum ops-repair succeeds ops_roll_--yes_--zookeeper succeeds",
 	"a roll stops when a member is damaged":         "zookeeper:1 restart>damage-member:m3 ops_roll_--yes_--zookeeper fails=m3.*checksum avoids=m[23]:_restart",
 	"no broker restarts while the members differ":   "zookeeper:1 diverge:m1 heap up fails=differs avoids=restart ops-repair up succeeds",
-	"an unfinished update allows a resync":          "zookeeper:1 heap up@4 diverge:m1 ops_repair_--yes fails=only_ZooKeeper makes=m1:_set_ZooKeeper up succeeds",
+	"an unfinished update allows a resync":          "zookeeper:1 heap up@4 diverge:m1 ops_repair_--yes fails=only_the_damaged makes=m1:_set_ZooKeeper up succeeds",
 	"three damaged members are resynchronized":      "zookeeper:1 damage-member:m1 damage-member:m2 damage-member:m3 ops-repair succeeds makes=m3:_set_ZooKeeper",
 	"a diverged leader is resynchronized":           "zookeeper:1 diverge:m3 ops-repair passes makes=m3:_set_ZooKeeper makes=/controller wait roll succeeds",
 	"a diverged leader outlasts a damaged follower": "zookeeper:1 diverge:m3 damage-member:m1 ops-repair fails=write_a_snapshot avoids=stopping",
@@ -118,7 +130,7 @@ var hazardous = map[string]string{
 	"no broker restarts without a topic's znode":    "zookeeper:1 delete-znode ops_roll_--yes_--zookeeper refused=orders_is_missing heap up fails=orders_is_missing avoids=restart.*kafka",
 
 	// In-sync replicas that are missing records.
-	"an emptied replica stays in maintenance":         "plain:1 ops_maintenance_enable_m3_--yes expire:m3" + disable + " refused=is_missing_records" + rebuildGaps + disable + " succeeds",
+	"an emptied replica stays in maintenance":         "plain:1 ops_maintenance_enable_m3_--yes expire:m3" + disable + " refused=is_missing_offsets" + rebuildGaps + disable + " succeeds",
 	"the leader of an emptied replica keeps running":  "plain:1 expire:m3 ops_roll_--yes_--only=m2 fails=is_missing_offsets avoids=restart" + rebuildGaps + " roll succeeds",
 	"a leader with another successor stops and warns": "plain:1 expire:m3 ops_roll_--yes_--only=m1 succeeds prints=is_missing_offsets",
 	"an emptied replica is not elected":               "plain:1 stop:m3 wait start:m3 wait expire:m3 ops_topic_elect_--yes fails=is_missing_offsets avoids=elect",

@@ -121,3 +121,12 @@ func TestRoll_ResumesOnAnotherWorkstation(t *testing.T) {
 		s.fatalf("got %d restarts, want a new rolling restart", s.restarts())
 	}
 }
+
+func TestPacing_RebuildRunsHooks(t *testing.T) {
+	s := newPacedScenario(t)
+	s.must("deleted-directory:m1")
+	s.must("ops_repair_--yes_--no-verify")
+	if got := s.hooks(); len(got) != 2 {
+		s.fatalf("got the hooks %q, want those before and after one restart", got)
+	}
+}

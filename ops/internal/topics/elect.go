@@ -17,8 +17,11 @@ import (
 	"weir/ops/internal/app"
 	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/topic"
+	"weir/provision/fleet"
 	"weir/provision/fleet/rollout"
+	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/procedure/safety"
 	"weir/provision/message/phrase"
 	"weir/provision/remote/timeout"
 )
@@ -88,7 +91,8 @@ func (a commands) elect(ctx context.Context, admin *cluster.Admin, view cluster.
 		return notPreferred(stuck)
 	}
 	return a.Change(ctx, k, "elect the preferred leader for "+phrase.Count(count, "partition"), func() error {
-		if err := admin.Elect(ctx, moves); err != nil {
+		defer fleet.WatchCrashes(ctx, admin.Machines().All, kafka.Unit, a.Console.Warn)()
+		if err := safety.Elect(ctx, admin, safety.Election, view.Select(moves)); err != nil {
 			return err
 		}
 		fmt.Fprintf(a.Console.Out, "elected the preferred leader for %s\n", phrase.Count(count, "partition"))

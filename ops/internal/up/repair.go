@@ -46,7 +46,7 @@ Manual changes to topics are listed after the repair, and are reverted only if y
 separately; --yes keeps them.
 
 It changes nothing if a file or secret that the applied configuration refers to has changed. If a
-later update is unfinished, it only resynchronizes ZooKeeper.
+later update is unfinished, it only rebuilds replicas and resynchronizes ZooKeeper.
 
 For a Cluster resource, it runs your program with the Pulumi CLI, and updates only that cluster.
 For any other custom program, it rebuilds replicas, resynchronizes ZooKeeper and removes leftover
@@ -101,12 +101,42 @@ func (a commands) repair(ctx context.Context, f repairFlags) error {
 	}
 	if f.DryRun {
 		r.stack.ReadOnly, r.stack.Options.Repair.RevertTopics = true, f.revertTopics
-		return runSteps(ctx, r.review, r.resyncBefore, r.refuseUnfinished, r.skipExpiringReverts, r.planRepair, r.refuseEdits, r.showPlan, r.warnOfReverts, r.noteLeftovers, r.rebuildReplicas, r.offerTopicRevert, r.checkRenewed)
+		return runSteps(ctx,
+			r.review,
+			r.resyncBefore,
+			r.rebuildReplicas,
+			r.refuseUnfinished,
+			r.skipExpiringReverts,
+			r.planRepair,
+			r.refuseEdits,
+			r.showPlan,
+			r.warnOfReverts,
+			r.noteLeftovers,
+			r.offerTopicRevert,
+			r.checkRenewed,
+		)
 	}
 	r.stack.FollowUp, r.progress.FollowUp = event.ThisUp, event.ThisUp
 	return a.LogEngineRun(ctx, r.stack.Stack, func(logged *drive.Stack) error {
 		r.stack = r.stack.Using(logged)
-		err := runSteps(ctx, r.review, r.resyncBefore, r.refuseUnfinished, r.restore, r.resyncAfter, r.clearLeftovers, r.rebuildReplicas, r.offerTopicRevert, r.reportUnchanged, r.warnDeferred, r.checkRenewed, r.checkReverted, r.verify, r.checkComplete, r.checkTopicsCompared)
+		err := runSteps(ctx,
+			r.review,
+			r.resyncBefore,
+			r.rebuildBefore,
+			r.refuseUnfinished,
+			r.restore,
+			r.resyncAfter,
+			r.clearLeftovers,
+			r.rebuildReplicas,
+			r.offerTopicRevert,
+			r.reportUnchanged,
+			r.warnDeferred,
+			r.checkRenewed,
+			r.checkReverted,
+			r.verify,
+			r.checkComplete,
+			r.checkTopicsCompared,
+		)
 		if errors.Is(err, drive.ErrOutdated) {
 			return hint.Wrap(err, "run the command again")
 		}
@@ -116,7 +146,17 @@ func (a commands) repair(ctx context.Context, f repairFlags) error {
 
 // restore runs the steps of ops up that plan and apply a change.
 func (r *repairRun) restore(ctx context.Context) error {
-	return runSteps(ctx, r.planRepair, r.refuseUnfinished, r.refuseEdits, r.warnOfReverts, r.noteLeftovers, r.confirmPlan, r.change, r.updateDescription, r.report)
+	return runSteps(ctx,
+		r.planRepair,
+		r.refuseUnfinished,
+		r.refuseEdits,
+		r.warnOfReverts,
+		r.noteLeftovers,
+		r.confirmPlan,
+		r.change,
+		r.updateDescription,
+		r.report,
+	)
 }
 
 // reportUnchanged prints the summary if no update has changed anything.
@@ -166,7 +206,7 @@ func (r *repairRun) refuseUnfinished(ctx context.Context) error {
 	case r.LastUnfinished() == "down":
 		return hint.Wrap(errors.New("no changes were made: the removal of the stack is unfinished"), "to restore the cluster, run `ops up`; to continue the removal, run `ops down`")
 	case r.repairedDirectly && (partly || r.LastUnfinished() == "up"):
-		return hint.Wrap(errors.New("only ZooKeeper was repaired, because a later update is unfinished"), "finish it with `ops up`")
+		return hint.Wrap(errors.New("only the damaged data was repaired, because a later update is unfinished"), "finish it with `ops up`")
 	case partly, r.LastUnfinished() == "up":
 		return errUnfinishedUpdate
 	case r.flags.certificates && r.stack.State().Attempt(false) != nil:

@@ -35,7 +35,16 @@ func (r *repairRun) repairDirectly(ctx context.Context, s *drive.Stack) (err err
 		return runSteps(ctx, r.resyncBefore, r.cleanUpMoves, r.rebuildReplicas)
 	}
 	return r.LogEngineRun(ctx, s, func(*drive.Stack) error {
-		return runSteps(ctx, r.refuseConflicts, r.resyncAfter, r.cleanUpMoves, r.clearLeftovers, r.rebuildReplicas, r.reportUnchanged, r.checkRunning, r.verifyDirectRepair)
+		return runSteps(ctx,
+			r.refuseConflicts,
+			r.resyncAfter,
+			r.cleanUpMoves,
+			r.clearLeftovers,
+			r.rebuildReplicas,
+			r.reportUnchanged,
+			r.checkRunning,
+			r.verifyDirectRepair,
+		)
 	})
 }
 

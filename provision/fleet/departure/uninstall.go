@@ -34,8 +34,8 @@ type Uninstaller struct {
 type SpareGate func(context.Context, Departure) (func(context.Context) error, error)
 
 // previewGateTimeout limits a preview's wait for a cluster that cannot spare a machine. It allows for a replica that
-// has dropped out of the ISR briefly.
-const previewGateTimeout = 15 * time.Second
+// has dropped out of the ISR briefly, and for a scan of the brokers' files.
+const previewGateTimeout = 30 * time.Second
 
 // CheckInPlace returns an error if the cluster cannot spare a machine that will be replaced in place, even if that
 // machine is down. It is the only check before a Pulumi provider deletes a machine in order to replace it. gate is nil

@@ -53,6 +53,8 @@ type Rollout struct {
 	Before, After func(ctx context.Context, machine string) error
 	// Check is the part of Before that does not prepare for the switch. It must pass before the steps that precede Before.
 	Check func(ctx context.Context, machine string) error
+	// CheckData, if not nil, requires Check. It runs between Check and Before, and again only if Before then waits for maxDataAge.
+	CheckData func(ctx context.Context, batch []string) error
 	// RestoreLeaders, if not nil, is polled after each batch. It is also polled before each one, whose machines it then
 	// receives, because an interrupted run or a lagging server may have been left out. The rollout continues if it fails or times out.
 	RestoreLeaders func(ctx context.Context, stopping []string) error
@@ -248,6 +250,9 @@ type run struct {
 	// prepared lists the machines whose Before hook has begun, and due is the current value of [Pacing.Due].
 	prepared []string
 	due      map[string]bool
+	// checked is the batch for which CheckData last passed.
+	checked   []string
+	checkedAt time.Time
 
 	mu sync.Mutex
 	// changed lists the running machines whose switch has succeeded.
@@ -307,6 +312,9 @@ func (r *run) awaitNext(ctx context.Context, pending []string) ([]string, error)
 		var batch []string
 		if err = r.beforeBatch(ctx, planned, pending); err == nil {
 			err = r.awaitTurn(ctx, planned[0], pending, func(ctx context.Context) (err error) {
+				if err := r.checkData(ctx, planned.Machines()); err != nil {
+					return err
+				}
 				batch, err = r.mayStop(ctx, planned.Machines())
 				return err
 			})
@@ -317,6 +325,24 @@ func (r *run) awaitNext(ctx context.Context, pending []string) ([]string, error)
 			return batch, err
 		}
 	}
+}
+
+// maxDataAge is how long the result of CheckData counts. It allows for the actions that precede a stop, such as a change of the voters.
+const maxDataAge = 30 * time.Second
+
+// checkData runs the expensive check only once the cheap one has passed.
+func (r *run) checkData(ctx context.Context, batch []string) error {
+	if r.CheckData == nil || slices.Equal(batch, r.checked) && time.Since(r.checkedAt) < maxDataAge {
+		return nil
+	}
+	if err := checkEach(ctx, batch, r.Check); err != nil {
+		return err
+	}
+	if err := r.CheckData(ctx, batch); err != nil {
+		return err
+	}
+	r.checked, r.checkedAt = batch, time.Now()
+	return nil
 }
 
 // errOvertaken means that another machine must change before the one that was waiting.

@@ -10,11 +10,9 @@ import (
 	"time"
 
 	"github.com/IBM/sarama"
-	"github.com/cenkalti/backoff/v5"
 
 	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/client/rawrequest"
-	"weir/provision/message/hint"
 	"weir/provision/remote/timeout"
 )
 
@@ -62,25 +60,9 @@ func (all Gaps) With(condition func(Gap) bool) Gaps {
 // Certain omits the uncertain gaps.
 func (all Gaps) Certain() Gaps { return all.With(func(g Gap) bool { return !g.Uncertain }) }
 
-// Preferred returns the certain gaps of preferred replicas.
-func (all Gaps) Preferred() Gaps {
-	return all.Certain().With(func(g Gap) bool { return g.Broker == g.Partition.Replicas[0] })
-}
-
 // Has reports whether a broker's replica of a partition has a gap.
 func (all Gaps) Has(p Partition, broker int32) bool {
 	return slices.ContainsFunc(all, func(g Gap) bool { return g.Broker == broker && g.Partition.Key() == p.Key() })
-}
-
-// ErrGap is the reason for refusing a step that would make a replica with a gap the leader.
-var ErrGap = errors.New("the new leader would lose records")
-
-// Refusal returns a permanent [ErrGap] for an action, or nil if there is no gap.
-func (all Gaps) Refusal(action string) error {
-	if len(all) == 0 {
-		return nil
-	}
-	return backoff.Permanent(hint.Wrap(fmt.Errorf("cannot %s, because %w: %s", action, ErrGap, all), "rebuild the replica with "+hint.DirectRepair+" (%s)", GapManual))
 }
 
 // FindGaps compares the in-sync followers of the partitions with their leaders. It omits the replicas that are not on one of the brokers, whose

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +11,7 @@ import (
 	"github.com/IBM/sarama"
 
 	"weir/provision/kafka/client/adminapi"
+	"weir/provision/remote/timeout"
 )
 
 // View returns the state of the whole cluster. It queries the controller, which has the freshest metadata, and
@@ -193,18 +193,7 @@ func (a *Admin) PingBroker(ctx context.Context, id int32) error {
 	})
 }
 
-// ElectPreferred moves leadership back to the preferred replica of every partition where that replica is in
-// sync. It succeeds if there is nothing to move.
-func (a *Admin) ElectPreferred(ctx context.Context) error {
-	v, err := a.View(ctx)
-	if err != nil {
-		return err
-	}
-	return a.Elect(ctx, v.Unpreferred())
-}
-
-// Elect triggers a preferred leader election for the given partitions, keyed by topic. It omits those whose preferred replica
-// has a [Gap], and then returns [ErrGap].
+// Elect triggers a preferred leader election for the given partitions, keyed by topic. Package safety decides which may have one.
 func (a *Admin) Elect(ctx context.Context, partitions map[string][]int32) error {
 	if len(partitions) == 0 {
 		return nil
@@ -212,35 +201,17 @@ func (a *Admin) Elect(ctx context.Context, partitions map[string][]int32) error 
 	if a.registry != nil {
 		return a.registry.Elect(ctx, partitions)
 	}
-	withheld, err := a.preferredGaps(ctx, partitions)
-	if err != nil {
-		return err
-	}
-	partitions = maps.Clone(partitions)
-	for _, p := range withheld.partitions() {
-		if partitions[p.Topic] = slices.DeleteFunc(slices.Clone(partitions[p.Topic]), func(id int32) bool { return id == p.ID }); len(partitions[p.Topic]) == 0 {
-			delete(partitions, p.Topic)
-		}
-	}
-	if len(partitions) > 0 {
-		err = a.do(ctx, "electing preferred leaders", func(client sarama.Client, _ sarama.ClusterAdmin) error {
-			return adminapi.Elect(client, sarama.PreferredElection, partitions)
-		})
-	}
-	return cmp.Or(err, withheld.Refusal("elect the preferred leader"))
+	return a.do(ctx, "electing preferred leaders", func(client sarama.Client, _ sarama.ClusterAdmin) error {
+		return adminapi.Elect(client, sarama.PreferredElection, partitions)
+	})
 }
 
-// preferredGaps returns the gaps of the partitions' preferred replicas. A leader that does not respond must not prevent an election.
-func (a *Admin) preferredGaps(ctx context.Context, partitions map[string][]int32) (Gaps, error) {
-	v, err := query(ctx, a, "electing preferred leaders", func(client sarama.Client, admin sarama.ClusterAdmin) (View, error) {
-		_, response, err := a.metadata(client, admin)
-		if err != nil {
-			return View{}, err
-		}
-		return ViewOf(response), nil
-	})
-	gaps, _ := a.FindGaps(ctx, v.Brokers, v.With(func(p Partition) bool { return p.Displaced() && slices.Contains(partitions[p.Topic], p.ID) }))
-	return gaps.Preferred(), err
+// Responds reports whether the broker at a host:port address answers within [ProbeTimeout].
+func (a *Admin) Responds(ctx context.Context, address string) bool {
+	ctx, cancel := timeout.Limit(ctx, ProbeTimeout)
+	defer cancel()
+	_, err := a.listBrokers(ctx, address)
+	return err == nil
 }
 
 // batch coalesces concurrent calls into one request. A stack can have hundreds of topics, and the cluster

@@ -165,10 +165,24 @@ func (p *Partition) SetEligible(e adminapi.Eligible) {
 // Records that this replica lacks are lost. Only offline partitions are affected. Replicas must be in the order
 // that the cluster reports.
 func (a *Admin) ElectUnclean(ctx context.Context, partitions []Partition) error {
-	elect := map[string][]int32{}
+	return a.electChosen(ctx, "running an unclean leader election", sarama.UncleanElection, partitions)
+}
+
+// HandOver is like [Admin.ElectUnclean] for in-sync replicas of partitions that have a leader. It fails during a reassignment, whose target it would replace.
+func (a *Admin) HandOver(ctx context.Context, partitions []Partition) error {
+	moving, err := a.Reassigning(ctx)
+	if i := slices.IndexFunc(partitions, func(p Partition) bool { return slices.Contains(moving, p.String()) }); i >= 0 {
+		err = fmt.Errorf("partition %s is being reassigned", partitions[i])
+	}
+	if err != nil {
+		return err
+	}
+	return a.electChosen(ctx, "electing intact leaders", sarama.PreferredElection, partitions)
+}
+
+func (a *Admin) electChosen(ctx context.Context, what string, kind sarama.ElectionType, partitions []Partition) error {
 	var original, reordered []Partition
 	for _, p := range partitions {
-		elect[p.Topic] = append(elect[p.Topic], p.ID)
 		// The controller elects the first live replica, however far behind it is (offlinePartitionLeaderElection). A broker
 		// that is down now may be live by then.
 		if p.Replicas[0] != p.Leader {
@@ -182,8 +196,8 @@ func (a *Admin) ElectUnclean(ctx context.Context, partitions []Partition) error 
 		return err
 	}
 	if err = a.checkElectable(ctx, original, results); err == nil {
-		err = a.do(ctx, "running an unclean leader election", func(client sarama.Client, _ sarama.ClusterAdmin) error {
-			return adminapi.Elect(client, sarama.UncleanElection, elect)
+		err = a.do(ctx, what, func(client sarama.Client, _ sarama.ClusterAdmin) error {
+			return adminapi.Elect(client, kind, IDsByTopic(partitions))
 		})
 	}
 	var restore []Partition

@@ -196,6 +196,20 @@ func (v View) NoTopic(name string) error {
 	return fmt.Errorf("topic %s: %w; list the existing topics with `ops topic list`", name, kafka.ErrNoTopic)
 }
 
+// Select returns the partitions with the given IDs, which are keyed by topic.
+func (v View) Select(ids map[string][]int32) []Partition {
+	return v.With(func(p Partition) bool { return slices.Contains(ids[p.Topic], p.ID) })
+}
+
+// IDsByTopic is the inverse of [View.Select].
+func IDsByTopic(partitions []Partition) map[string][]int32 {
+	ids := map[string][]int32{}
+	for _, p := range partitions {
+		ids[p.Topic] = append(ids[p.Topic], p.ID)
+	}
+	return ids
+}
+
 // Unpreferred returns the partitions whose preferred replica is in sync but is not the leader. These are the
 // ones that a preferred leader election would move. It omits those that a demoted broker would take over.
 func (v View) Unpreferred() map[string][]int32 {

@@ -137,6 +137,7 @@ func (t *Trace) Restart(ctx context.Context, g fleet.Restarter, machines ...stri
 	}
 	t.Returned("Order", err, batches)
 	for _, m := range machines {
+		t.Returned("CheckData "+m, g.CheckData(ctx, []string{m}))
 		t.Returned("MayStop "+m, t.poll(ctx, a.CanStop, func() error { return g.CanStop(ctx, m) }, m))
 		t.Returned("IsBack "+m, t.poll(ctx, a.Rejoined, func() error { return g.CheckRejoined(ctx, m) }, m))
 	}

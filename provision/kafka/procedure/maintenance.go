@@ -2,9 +2,9 @@ package procedure
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 
-	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/procedure/demotion"
 	"weir/provision/message/phrase"
 )
 
@@ -14,10 +14,10 @@ func (f Facts) demoting() (all []Unfinished) {
 	if f.Applied.Kafka == nil {
 		return nil
 	}
-	for _, s := range f.Demotions {
+	for _, broker := range slices.Sorted(maps.Keys(f.Demoting)) {
 		for machine, id := range f.Applied.Kafka.Brokers {
-			if id == s.Broker && s.Kind == cluster.Maintenance && len(s.Pending) > 0 {
-				all = append(all, Demoting(s, machine))
+			if id == broker && len(f.Demoting[id]) > 0 {
+				all = append(all, Demoting(id, machine, f.Demoting[id]))
 			}
 		}
 	}
@@ -25,8 +25,8 @@ func (f Facts) demoting() (all []Unfinished) {
 }
 
 // Demoting describes the pending partitions of a broker in maintenance.
-func Demoting(s demotion.State, machine string) Unfinished {
-	return Unfinished{Maintenance, fmt.Sprint("demotion of broker ", s.Broker),
-		[]string{"move the broker last in the replicas of " + phrase.JoinTruncated(s.Pending, maxNamed)},
+func Demoting(id int32, machine string, pending []string) Unfinished {
+	return Unfinished{Maintenance, fmt.Sprint("demotion of broker ", id),
+		[]string{"move the broker last in the replicas of " + phrase.JoinTruncated(pending, maxNamed)},
 		fmt.Sprintf("to keep the broker in maintenance, run `ops maintenance enable %s`; to end the maintenance, run `ops maintenance disable %[1]s`", machine)}
 }

@@ -10,7 +10,6 @@ import (
 	"weir/provision/inventory"
 	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/procedure/demotion"
 	"weir/provision/message/phrase"
 )
 
@@ -32,8 +31,8 @@ type Facts struct {
 	Rebuilds Rebuilds
 	// Restoring lists the topics into which a restore is running or was interrupted.
 	Restoring []string
-	// Demotions lists the demoted brokers.
-	Demotions []demotion.State
+	// Demoting holds the partitions in which each broker in maintenance has yet to be demoted, by ID.
+	Demoting map[int32][]string
 	// Recovery is the command that resumes an interrupted quorum recovery, or "".
 	Recovery string
 	// Roll is the command that resumes an interrupted rolling restart, or "".

@@ -32,6 +32,8 @@ type Consent struct {
 	ReplaceMachines []string
 	// AbandonMachines lists the machines that a removal may skip if they are unreachable.
 	AbandonMachines []string
+	// Unscanned lists the machines whose failed inspection does not block the restarts of other nodes.
+	Unscanned []string
 	// CAPhase is the confirmed phase of a CA rotation. If it is empty, a rotation stays in its phase.
 	CAPhase certificate.Phase
 }
@@ -60,12 +62,15 @@ type Kind struct {
 // AbandonVariable fills [Consent.AbandonMachines]. ops up needs no flag for it, because its plan shows those machines.
 const AbandonVariable = "WEIR_ABANDON_MACHINES"
 
+// UnscannedUsage describes the flag for [Consent.Unscanned], which ops roll also has.
+const UnscannedUsage = "restart other nodes although the files on these `machines` cannot be inspected; a damaged broker there can crash"
+
 // Kinds describes every list of a [Consent].
 func Kinds() []Kind {
 	return []Kind{{
 		Variable: "WEIR_ACCEPT_DATA_LOSS", Object: "topic", In: func(c *Consent) *[]string { return &c.AcceptDataLoss },
 		Flag: "accept-data-loss", TakesNames: true,
-		Usage: "`topics` that may start empty if a broker lost its data and no other replica exists; their records are lost",
+		Usage: "`topics` whose records may be lost by starting a broker that lacks them, if no other replica can lead",
 	}, {
 		Variable: "WEIR_EXPIRE_RECORDS", Object: "topic", Wildcard: true, In: func(c *Consent) *[]string { return (*[]string)(&c.ExpireRecords) },
 		Flag:  "yes-delete-data",
@@ -86,6 +91,9 @@ func Kinds() []Kind {
 		Variable: "WEIR_REBALANCE", Object: "cluster", In: func(c *Consent) *[]string { return &c.Rebalance },
 		Flag:  "yes-rebalance",
 		Usage: "skip the confirmation prompt and move replicas to new brokers, if kafka.balance is ask",
+	}, {
+		Variable: "WEIR_ALLOW_UNSCANNED", Object: "machine", In: func(c *Consent) *[]string { return &c.Unscanned },
+		Flag: "allow-unscanned", TakesNames: true, Usage: UnscannedUsage,
 	}, {
 		Variable: "WEIR_REPLACE_MACHINES", Object: "machine", In: func(c *Consent) *[]string { return &c.ReplaceMachines },
 	}, {

@@ -125,7 +125,7 @@ func (l Resource[A, C, S]) spare(previous []*A) departure.SpareGate {
 			return l.SpareGate(ctx, a, d.Machine)
 		}
 		g, err := l.Guard(ctx, a, []*A{a}, nil)
-		return func(ctx context.Context) error { return g.Guard.CanStop(ctx, d.Machine) }, err
+		return func(ctx context.Context) error { return fleet.CheckStop(ctx, g.Guard, d.Machine) }, err
 	}
 }
 

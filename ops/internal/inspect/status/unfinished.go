@@ -74,7 +74,10 @@ func (k Kafka) Restoring(ctx context.Context, s *opsconn.Session, topics []strin
 func (s Status) AddFacts(f *procedure.Facts) {
 	f.Restoring, f.Rebuilds = s.restoring, s.rebuilds
 	if s.Kafka != nil {
-		f.Quorum, f.Demotions = s.Kafka.Quorum().Quorum, s.Kafka.Demotions
+		f.Quorum, f.Demoting = s.Kafka.Quorum().Quorum, map[int32][]string{}
+		for _, d := range s.Kafka.InMaintenance() {
+			f.Demoting[d.Broker] = d.Pending
+		}
 	}
 	for _, r := range s.Reassignments {
 		f.Reassignments = append(f.Reassignments, adminapi.Reassignment{Topic: r.Topic, Partition: r.Partition})

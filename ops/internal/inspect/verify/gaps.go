@@ -8,7 +8,7 @@ import (
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
-	"weir/provision/message/hint"
+	"weir/provision/kafka/procedure/safety"
 )
 
 // checkGaps fails if an in-sync replica is missing records that its leader has, and warns if that may be legitimate.
@@ -21,11 +21,16 @@ func checkGaps(ctx context.Context, c *checker, r *recorder) {
 	if err != nil {
 		r.fail(c.uncheckedCluster("the replicas' start offsets", err))
 	}
+	var facts safety.Facts
+	if len(gaps.Certain()) > 0 {
+		facts = c.facts(ctx, a, c.scanNodes(ctx))
+		facts.Gaps = gaps
+	}
 	for _, b := range a.kafka.Brokers {
 		if own := gaps.Certain().With(func(g cluster.Gap) bool { return g.Broker == b.ID }); len(own) > 0 {
 			r.fail(report.Finding{
 				Machine: b.Machine, Found: own.String(), Expected: "every unexpired record on every in-sync replica",
-				Next: hint.DirectRepair + " before Kafka elects that replica (" + cluster.GapManual + ")", Cause: true, Persistent: true,
+				Next: facts.GapRemedy(b.ID), Cause: true, Persistent: true,
 			})
 		}
 	}

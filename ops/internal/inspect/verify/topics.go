@@ -89,7 +89,7 @@ func noteMaintenance(r *recorder, k *status.Kafka) {
 	for _, s := range k.InMaintenance() {
 		machine := k.Machine(s.Broker)
 		if r.note("%s", status.DescribeMaintenance(s.Demotion, machine)); len(s.Pending) > 0 {
-			r.warn(fmt.Sprintf("broker %d is in maintenance, but may lead %s; %s", s.Broker, phrase.List(s.Pending), procedure.Demoting(s, machine).Next))
+			r.warn(fmt.Sprintf("broker %d is in maintenance, but may lead %s; %s", s.Broker, phrase.List(s.Pending), procedure.Demoting(s.Broker, machine, s.Pending).Next))
 		}
 		if len(s.Refilled) > 0 {
 			r.warn(s.DescribeRefilled())

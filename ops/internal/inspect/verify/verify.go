@@ -38,6 +38,8 @@ type Options struct {
 	Archives bool
 	// Crashes must be shared by the runs of a retry loop. If it is nil, the run keeps a separate history.
 	Crashes *CrashHistory
+	// ZooKeeperData, if not nil, must be shared by the runs of a watch, which then inspect the members' data only once in five minutes.
+	ZooKeeperData *RecentInspection
 	// Unfinished explains the nodes that the last finished update did not declare.
 	Unfinished procedure.Observation
 	// Updating is true if the last update has not finished, so that only ops up can repair the cluster.
@@ -191,6 +193,8 @@ type checker struct {
 	archives bool
 	// crashes is the history of Options.
 	crashes *CrashHistory
+	// zooKeeperData is that of Options.
+	zooKeeperData *RecentInspection
 	// unfinished is Options.Unfinished.
 	unfinished procedure.Observation
 	// stopped reports whether the run was canceled. It may be nil.
@@ -226,7 +230,7 @@ func newChecker(ctx context.Context, s *opsconn.Session, o Options) (*checker, c
 	return &checker{
 		Session: s, cluster: s.Cluster, ctx: limited, run: newRunID(time.Now()), timeoutFactor: timeoutFactor,
 		archives: o.Archives, unfinished: o.Unfinished, afterChange: o.AfterChange, crashes: cmp.Or(o.Crashes, &CrashHistory{}),
-		stopped: func() bool { return ctx.Err() != nil },
+		zooKeeperData: o.ZooKeeperData, stopped: func() bool { return ctx.Err() != nil },
 	}, cancel
 }
 

@@ -33,20 +33,21 @@ func checkZooKeeper(ctx context.Context, c *checker, r *recorder) {
 	var z *status.ZooKeeper
 	var data zookeeper.Inspection
 	var states []status.Machine
+	inspect := func() zookeeper.Inspection { return c.Ensemble().Inspect(ctx, z.Responses()) }
 	r.fail(c.settle(ctx, zookeeperSettle, func(from time.Time) []report.Finding {
 		var wg sync.WaitGroup
 		wg.Go(func() { states, _ = c.states(ctx, from) })
 		z = status.Ensemble(ctx, c.Session)
 		f := evalEnsemble(c.cluster, *z)
 		if len(f) == 0 && data == nil {
-			data = c.Ensemble().Inspect(ctx, z.Responses())
+			data = c.zooKeeperData.get(inspect)
 		}
 		wg.Wait()
 		return append(f, evalMyIDs(c.cluster, states)...)
 	})...)
 	r.fail(uncheckedMachines(states, "the myid file", func(machine string) bool { _, member := c.cluster.ZooKeeper.Members[machine]; return member })...)
 	if data == nil || slices.ContainsFunc(data, lostSession) {
-		data = c.Ensemble().Inspect(ctx, z.Responses())
+		data = c.zooKeeperData.get(inspect)
 	}
 	r.fail(evalMemberData(data)...)
 	modes := map[string]int{}

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync"
+	"time"
 
 	"github.com/go-zookeeper/zk"
 
@@ -18,6 +20,28 @@ import (
 
 // lostSession reports whether the inspection of a member was interrupted, as by an election.
 func lostSession(m zookeeper.Inspected) bool { return errors.Is(m.Unchecked, zk.ErrConnectionClosed) }
+
+// RecentInspection keeps an inspection without findings, which downloads every member's logs, for inspectionInterval.
+type RecentInspection struct {
+	mu    sync.Mutex
+	found zookeeper.Inspection
+	taken time.Time
+}
+
+const inspectionInterval = 5 * time.Minute
+
+// get always calls inspect if r is nil.
+func (r *RecentInspection) get(inspect func() zookeeper.Inspection) zookeeper.Inspection {
+	if r == nil {
+		return inspect()
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if time.Since(r.taken) > inspectionInterval || len(evalMemberData(r.found)) > 0 {
+		r.found, r.taken = inspect(), time.Now()
+	}
+	return r.found
+}
 
 // evalMemberData reports the members that have diverged, or would not survive a restart.
 func evalMemberData(all zookeeper.Inspection) (f []report.Finding) {

@@ -18,6 +18,7 @@ import (
 	"weir/provision/inventory"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/data/storage"
+	"weir/provision/kafka/procedure/safety"
 	"weir/provision/machine/mount"
 	"weir/provision/message/hint"
 	"weir/provision/message/phrase"
@@ -69,8 +70,19 @@ type Plan struct {
 	Strays []Stray
 	// Running is true if the broker is registered.
 	Running bool
-	// sources, if set, holds the brokers that may lead each partition when its replica is deleted.
-	sources map[string][]int32
+	intent  safety.Intent
+}
+
+// copies holds the facts for a plan.
+type copies struct {
+	safety.Copies
+	strays []Stray
+	// withheld has the reason for each replica that the decision keeps, by name.
+	withheld map[string]error
+}
+
+func (b Broker) intent(path safety.Path, partitions []cluster.Partition) safety.Intent {
+	return safety.Intent{Action: safety.Discard, Path: path, Nodes: []int32{b.id()}, Partitions: partitions}
 }
 
 // Prepare compares the broker's replicas with their leaders, and chooses the ones to delete. It changes nothing.
@@ -87,20 +99,32 @@ func (b Broker) Prepare(ctx context.Context) (Plan, error) {
 	if err != nil {
 		return Plan{}, err
 	}
-	c, err := b.queryCopies(ctx, replicas)
-	if err != nil {
+	var c copies
+	if c.Copies, err = safety.ObserveCopies(ctx, b.Gates.Admin, b.id(), disk, replicas); err != nil {
 		return Plan{}, hint.Wrap(err, "if the other brokers are full too, enlarge their disks, or run `ops disk free` without a machine (docs/data.md#all-disks-are-full)")
 	}
-	if c.strays, err = b.queryStrays(ctx, c.view); err != nil {
+	if c.strays, err = b.queryStrays(ctx, c.View); err != nil {
 		return Plan{}, err
 	}
-	assigned := c.view.With(func(p cluster.Partition) bool { return slices.Contains(p.Replicas, c.broker) })
-	return c.plan(systems, replicas, b.Gates.Admin.LeaderSizes(ctx, c.view, assigned)), nil
+	assigned := c.View.With(func(p cluster.Partition) bool { return slices.Contains(p.Replicas, c.Broker) })
+	decision, err := b.Gates.Observed().Decide(ctx, b.intent(safety.FreeDisk, c.View.Partitions))
+	if err != nil {
+		return Plan{}, err
+	}
+	c.withheld = decision.Withheld()
+	p := c.plan(systems, replicas, b.Gates.Admin.LeaderSizes(ctx, c.View, assigned))
+	p.intent = b.intent(safety.FreeDisk, nil)
+	for _, r := range p.Deletions() {
+		if !r.Deleted {
+			p.intent.Partitions = append(p.intent.Partitions, c.Partitions[r.Name])
+		}
+	}
+	return p, nil
 }
 
 // plan is the part of Prepare without I/O. sizes holds the size of each assigned partition on its leader.
 func (c copies) plan(systems []storage.FileSystem, replicas []storage.Replica, sizes map[string]int64) (p Plan) {
-	_, p.Running = c.view.Brokers[c.broker]
+	_, p.Running = c.View.Brokers[c.Broker]
 	missing := maps.Clone(sizes)
 	for _, r := range replicas {
 		delete(missing, r.Name)
@@ -144,10 +168,10 @@ func (c copies) compare(r storage.Replica, sizes map[string]int64) Replica {
 		return Replica{Replica: r}
 	}
 	final, measured := sizes[r.Name]
-	if p, known := c.partitions[r.Name]; !measured && (!known || slices.Contains(p.Replicas, c.broker)) {
+	if p, known := c.Partitions[r.Name]; !measured && (!known || slices.Contains(p.Replicas, c.Broker)) {
 		final = r.Bytes
 	}
-	return Replica{Replica: r, Final: final, InSync: c.inSync(r.Name), Kept: c.checkSpare(r.Name)}
+	return Replica{Replica: r, Final: final, InSync: c.InSync(r.Name), Kept: cmp.Or(c.CheckSpare(r.Name), c.withheld[r.Name])}
 }
 
 // wanted returns the free space at which ops verify passes.

@@ -1,47 +1,18 @@
 package reclaim
 
 import (
-	"errors"
 	"strings"
 	"testing"
 
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/data/storage"
+	"weir/provision/kafka/procedure/safety"
 )
 
-// oneCopy returns broker 3's view of partition t-0, which brokers 1 and 2 have in sync.
-func oneCopy(change func(p *cluster.Partition, logs map[int32]cluster.Copy)) copies {
-	p := cluster.Partition{Topic: "t", Leader: 1, Replicas: []int32{1, 2, 3}, ISR: []int32{1, 2}}
-	logs := map[int32]cluster.Copy{1: {End: 100}, 2: {End: 100}}
-	change(&p, logs)
-	return copies{
-		broker: 3, partitions: map[string]cluster.Partition{p.String(): p},
-		logs: map[string]map[int32]cluster.Copy{p.String(): logs}, committed: map[string]int64{"t-0": 90},
-	}
-}
-
-func TestCheckDeletable(t *testing.T) {
-	type logs = map[int32]cluster.Copy
-	for _, c := range []struct {
-		name   string
-		change func(*cluster.Partition, logs)
-		want   error
-	}{
-		{"two copies", func(*cluster.Partition, logs) {}, nil},
-		{"one copy", func(p *cluster.Partition, _ logs) { p.ISR = []int32{1} }, nil},
-		{"the topic is unknown", func(p *cluster.Partition, _ logs) { p.Topic = "other" }, errUnknown},
-		{"no leader", func(p *cluster.Partition, _ logs) { p.Leader, p.ISR = -1, nil }, errLastCopy},
-		{"the leader does not respond", func(_ *cluster.Partition, l logs) { delete(l, 1) }, errLastCopy},
-		{"the leader lacks committed records", func(_ *cluster.Partition, l logs) { l[1] = cluster.Copy{End: 89} }, errLastCopy},
-		{"eligible leader replica", func(p *cluster.Partition, _ logs) { p.ISR, p.ELR = []int32{1}, []int32{3} }, errEligible},
-		{"still in the ISR", func(p *cluster.Partition, _ logs) { p.ISR = p.Replicas }, errInSync},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			if got := oneCopy(c.change).checkDeletable([]storage.Replica{{Name: "t-0"}}); !errors.Is(got, c.want) {
-				t.Errorf("got %v, want %v", got, c.want)
-			}
-		})
-	}
+// oneCopy returns broker 3's view of partition t-0, which broker 1 has in sync.
+func oneCopy() copies {
+	p := cluster.Partition{Topic: "t", Leader: 1, Replicas: []int32{1, 2, 3}, ISR: []int32{1}}
+	return copies{Copies: safety.Copies{Broker: 3, Partitions: map[string]cluster.Partition{"t-0": p}, Logs: map[string]map[int32]cluster.Copy{"t-0": {1: {End: 100}}}}}
 }
 
 func TestPlan(t *testing.T) {
@@ -65,7 +36,7 @@ func TestPlan(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			systems := []storage.FileSystem{{Dirs: []string{"/a"}, Total: 100 * gib, Free: c.free}}
-			p := oneCopy(func(*cluster.Partition, map[int32]cluster.Copy) {}).plan(systems, c.replicas, c.sizes)
+			p := oneCopy().plan(systems, c.replicas, c.sizes)
 			if len(p.Deletions()) != c.deletes || (p.Check() == nil) != c.fits {
 				t.Errorf("got deletions %v and %v, want %d deletions, fits %t", p.Deletions(), p.Check(), c.deletes, c.fits)
 			}
@@ -75,7 +46,7 @@ func TestPlan(t *testing.T) {
 
 func TestWhyKept(t *testing.T) {
 	const mib = 1 << 20
-	c, sizes := oneCopy(func(*cluster.Partition, map[int32]cluster.Copy) {}), map[string]int64{"t-0": 5 * mib}
+	c, sizes := oneCopy(), map[string]int64{"t-0": 5 * mib}
 	for want, replicas := range map[string][]storage.Replica{
 		"marked for deletion":             {{Name: "t-0.0-delete", Bytes: 100, Deleted: true}, {Name: "t-0.0-delete", Bytes: 50 * mib, Deleted: true}},
 		"too small":                       {{Name: "t-0", Bytes: 100}},

@@ -1,17 +1,20 @@
 package reclaim
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"time"
 
 	"weir/ops/internal/machines/rollcmd"
+	"weir/provision/fleet"
 	"weir/provision/fleet/rollout"
 	"weir/provision/kafka/data/storage"
+	"weir/provision/kafka/procedure/restartgate"
+	"weir/provision/kafka/procedure/safety"
 	"weir/provision/machine"
 	"weir/provision/message/phrase"
+	"weir/provision/remote"
 	"weir/provision/remote/timeout"
 )
 
@@ -21,28 +24,51 @@ const fenceTimeout = time.Minute
 
 // Run stops the broker, checks the other replicas again, deletes the planned ones, starts the broker, and waits until it is in
 // sync. The caller must hold the machine's lock. An interruption leaves a broker that is safe to start.
-func (b Broker) Run(ctx context.Context, p Plan, observers rollcmd.Observers) error {
+func (b Broker) Run(ctx context.Context, f *fleet.Fleet, p Plan, pacing fleet.Pacing, observers rollcmd.Observers) error {
 	if !p.Restarts() {
 		return b.deleteStrays(ctx, p.StrayDeletions(), false)
 	}
-	return rollout.Run(ctx, rollout.Rollout{
-		Running: []string{b.Machine},
-		Order: func(context.Context, []string) ([]rollout.Turn, error) {
-			return []rollout.Turn{{Machine: b.Machine}}, nil
+	hosts, g := map[string]remote.Host{}, &gates{Roll: b.Gates.Roll, broker: b, intent: p.intent}
+	for _, m := range b.Session.Cluster.Machines {
+		if b.Gates.Declares(m.Name) {
+			hosts[m.Name] = m.Host
+		}
+	}
+	return f.RestartLocked(ctx, hosts, fleet.Restart{
+		Pending: []string{b.Machine}, Guard: g, Pacing: pacing, Canary: observers.Canary, Gate: observers.Gate,
+		Switch:  func(ctx context.Context, _ string) error { return b.replace(ctx, p, g.sources, observers.Step) },
+		OnCrash: observers.Crashed, Watched: func(string) []string { return []string{b.disk().Unit} },
+		Diagnose: func(ctx context.Context, name string, err error) error {
+			return rollcmd.FailFast(ctx, b.Session, name, b.disk().Unit, err)
 		},
-		// The gate of ops roll also waits for reassignments, which cannot finish while their target is full.
-		Before: b.Gates.Roll.CanStop,
-		Switch: func(ctx context.Context, _ string) error { return b.replace(ctx, p, observers.Step) },
-		After: func(ctx context.Context, name string) error {
-			return rollcmd.FailFast(ctx, b.Session, name, b.disk().Unit, b.Gates.InSync(ctx, name))
-		},
-		Healthy: b.finish,
-		Observe: observers.Gate,
 	})
 }
 
+// gates are the gates of one broker's restart. Those of ops roll also wait for reassignments, which cannot finish while their target is full.
+type gates struct {
+	restartgate.Roll
+	broker Broker
+	intent safety.Intent
+	// sources is the result of the latest decision.
+	sources map[string][]int32
+}
+
+// CheckData decides on the deletion. A rebuild also carries out the preparation on which its decision relies.
+func (g *gates) CheckData(ctx context.Context, _ []string) error {
+	d, err := g.Observed().PrepareDiscard(ctx, g.intent)
+	g.sources = d.Sources()
+	return err
+}
+
+func (g *gates) Actions() fleet.Actions {
+	return fleet.Actions{Rejoined: g.Upkeep(), Healthy: fleet.Around{After: []fleet.Action{fleet.OnCluster("", g.broker.finish)}}}
+}
+
+// Healthy passes, because other brokers may be waiting for their own repair.
+func (*gates) Healthy(context.Context) error { return nil }
+
 // replace deletes the replicas while the broker is stopped. It starts the broker again even if the last check fails.
-func (b Broker) replace(ctx context.Context, p Plan, report func(machine.Event)) error {
+func (b Broker) replace(ctx context.Context, p Plan, sources map[string][]int32, report func(machine.Event)) error {
 	disk, replicas, strays := b.disk(), p.Deletions(), p.StrayDeletions()
 	step := func(action machine.Action, kind, target string, do func() error) error {
 		began, err := time.Now(), do()
@@ -58,7 +84,7 @@ func (b Broker) replace(ctx context.Context, p Plan, report func(machine.Event))
 	if err != nil {
 		return err
 	}
-	if err = b.awaitDeletable(ctx, replicas, p.sources); err == nil && len(strays) > 0 {
+	if err = b.awaitDeletable(ctx, replicas, sources); err == nil && len(strays) > 0 {
 		err = step(machine.Remove, "data", "in "+strays.String(), func() error { return b.deleteStrays(ctx, strays, true) })
 	}
 	if err == nil && len(replicas) > 0 {
@@ -72,11 +98,11 @@ func (b Broker) replace(ctx context.Context, p Plan, report func(machine.Event))
 // awaitDeletable waits until the cluster has noticed that the broker is down, and has all its records elsewhere.
 func (b Broker) awaitDeletable(ctx context.Context, replicas []storage.Replica, sources map[string][]int32) error {
 	err := rollout.Wait(ctx, timeout.Scaled(ctx, fenceTimeout), func(ctx context.Context) error {
-		c, err := b.queryCopies(ctx, replicas)
+		c, err := safety.ObserveCopies(ctx, b.Gates.Admin, b.id(), b.disk(), replicas)
 		if err != nil {
 			return err
 		}
-		return cmp.Or(c.checkDeletable(replicas), c.checkSources(sources))
+		return c.CheckDeletable(replicas, sources)
 	}, nil)
 	if err != nil {
 		return fmt.Errorf("machine %s: nothing was deleted: %w", b.Machine, err)

@@ -59,9 +59,9 @@ func TestPlan_Strays(t *testing.T) {
 		"a stray that is kept frees none":  {0, false, errDiverged, 0, 1, true},
 		"a stopped broker with free space": {20 * gib, false, nil, 0, 0, false},
 	} {
-		cluster := oneCopy(func(*cluster.Partition, map[int32]cluster.Copy) {})
+		cluster := oneCopy()
 		if c.running {
-			cluster.view.Brokers = map[int32]string{3: "m3:9092"}
+			cluster.View.Brokers = map[int32]string{3: "m3:9092"}
 		}
 		cluster.strays = []Stray{{storage.Stray{Dir: "/a", Bytes: 20 * gib}, c.kept}}
 		p := cluster.plan([]storage.FileSystem{{Dirs: []string{"/a"}, Total: 100 * gib, Free: c.free}},

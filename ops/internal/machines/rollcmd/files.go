@@ -3,41 +3,52 @@ package rollcmd
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
+	"strings"
 
 	"weir/ops/internal/opsconn"
-	"weir/provision/kafka/data/storage"
+	"weir/provision/kafka/procedure/safety"
 	"weir/provision/message/hint"
-	"weir/provision/remote/parallel"
-	"weir/provision/zookeeper"
 )
-
-// checkFiles refuses to restart a server that would not come back, or would come back without some of its data. A missing
-// metadata log, and a machine that cannot be checked, are left to the gates.
-func checkFiles(ctx context.Context, s *opsconn.Session, p Plan) error {
-	if err := findDamage(ctx, s, p); err != nil {
-		return fmt.Errorf("nothing was restarted: %w", err)
-	}
-	return nil
-}
 
 // WarnOfDamage adds a warning if [Run] would refuse the plan because of damage.
 func (p *Plan) WarnOfDamage(ctx context.Context, s *opsconn.Session) {
-	if err := findDamage(ctx, s, *p); err != nil {
-		cause, _ := hint.Split(hint.Message(err))
-		p.Warnings = append(p.Warnings, "the restart would be refused: "+cause+"; run `ops doctor`")
+	if err := p.decideAhead(ctx, s); err != nil {
+		cause, hints := hint.Split(hint.Message(err))
+		p.Warnings = append(p.Warnings, "the restart would be refused: "+strings.Join(append([]string{cause}, hints...), "; "))
 	}
 }
 
-const hintDoctor = "apply the fix that `ops doctor` shows (%s)"
-
-func findDamage(ctx context.Context, s *opsconn.Session, p Plan) error {
-	err := cmp.Or(hint.Wrap(damagedMembers(ctx, s, p), hintDoctor, zookeeper.DamageManual), hint.Wrap(damagedNodes(ctx, s, p), hintDoctor, storage.DamageManual))
-	if err != nil || p.brokers == nil || p.outage || len(p.stopping(s.Cluster.Kafka.Unit)) == 0 {
-		return err
+// decideAhead asks for the decision on all of the plan's restarts. It leaves a cluster that does not respond to the gates, which
+// wait for it, and decide again before each stop.
+func (p Plan) decideAhead(ctx context.Context, s *opsconn.Session) error {
+	if z := s.Cluster.ZooKeeper; z != nil {
+		if err := Members(s).CheckRestart(ctx, p.stopping(z.Unit)); err != nil {
+			return err
+		}
 	}
-	return p.brokers.CheckZooKeeper(ctx, p.stopping(s.Cluster.Kafka.Unit)[0])
+	if p.brokers == nil {
+		return nil
+	}
+	c, i := p.brokers.Observed(), p.brokers.Intent()
+	c.Nodes, c.Reboots, i.Action, i.Ahead = nil, p.Reboots(), safety.Restart, true
+	if p.outage {
+		i.Path = safety.Outage
+	}
+	for _, n := range s.Nodes() {
+		stopping := p.stopping(n.Disk.Unit)
+		if len(stopping) > 0 && !slices.ContainsFunc(p.Parts, func(part Part) bool { return slices.Contains(part.unreachable, n.Machine) }) { // it is booting
+			c.Nodes = append(c.Nodes, n)
+		}
+		if slices.Contains(stopping, n.Machine) {
+			i.Nodes = append(i.Nodes, n.ID)
+		}
+	}
+	if len(i.Nodes) == 0 {
+		return nil
+	}
+	d, _ := c.Decide(ctx, i)
+	return cmp.Or(ctx.Err(), d.Err())
 }
 
 // stopping returns the machines on which the plan stops a unit.
@@ -48,37 +59,4 @@ func (p Plan) stopping(unit string) (machines []string) {
 		}
 	}
 	return machines
-}
-
-// damagedNodes also checks the replicas of the brokers that keep running, because a broker halts when it has to lead a deleted replica.
-func damagedNodes(ctx context.Context, s *opsconn.Session, p Plan) error {
-	return parallel.Each(s.Nodes(), func(n opsconn.Node) error {
-		stopping := p.stopping(n.Disk.Unit)
-		if len(stopping) == 0 {
-			return nil
-		}
-		found, _ := n.Disk.Damage(ctx)
-		if found = found.With(func(f storage.DamagedFile) bool {
-			return f.NeedsRebuild() || f.Kind != storage.NoMetadataLog && slices.Contains(stopping, n.Machine)
-		}); len(found) > 0 {
-			return fmt.Errorf("machine %s: %s", n.Machine, found)
-		}
-		return nil
-	})
-}
-
-func damagedMembers(ctx context.Context, s *opsconn.Session, p Plan) error {
-	if s.Cluster.ZooKeeper == nil {
-		return nil
-	}
-	e, stopping := Members(s), p.stopping(s.Cluster.ZooKeeper.Unit)
-	if !slices.ContainsFunc(e.Members, func(m zookeeper.Member) bool { return slices.Contains(stopping, m.Machine) }) {
-		return nil
-	}
-	for _, m := range e.Inspect(ctx, e.ProbeAll(ctx)) {
-		if problem := cmp.Or(m.Problem(), m.Damage.Installation); problem != "" {
-			return fmt.Errorf("zookeeper on %s: %s", m.Member.Machine, problem)
-		}
-	}
-	return nil
 }

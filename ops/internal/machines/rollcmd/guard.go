@@ -1,6 +1,7 @@
 package rollcmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -13,9 +14,9 @@ import (
 	"weir/provision/fleet/rollout"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
-	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/procedure"
 	"weir/provision/kafka/procedure/restartgate"
+	"weir/provision/kafka/procedure/safety"
 	"weir/provision/message/hint"
 	"weir/provision/remote"
 	"weir/provision/remote/address"
@@ -57,8 +58,8 @@ func (b *Brokers) controllers() restartgate.Controllers {
 	return restartgate.NewControllers(b.ForControllers(addresses, k.Members, s.ControllerDisks()))
 }
 
-// pacing returns the healthy period and the hooks that the last update has applied.
-func pacing(c inventory.Cluster, o Options) fleet.Pacing {
+// Pacing returns the healthy period and the hooks that the last update has applied.
+func Pacing(c inventory.Cluster, o Options) fleet.Pacing {
 	k, brokers := c.Kafka, map[string]restartgate.PacedBroker{}
 	for _, m := range c.Machines {
 		if id, hasBroker := k.Brokers[m.Name]; hasBroker {
@@ -123,8 +124,8 @@ func (b *Brokers) checkPreferred(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	gaps, _ := b.Admin.FindGaps(ctx, v.Brokers, v.With(cluster.Partition.Displaced))
-	if err := gaps.Preferred().Refusal("elect the preferred leader"); err != nil {
+	d, err := safety.MayChangeLeaders(ctx, b.Admin, safety.Election, v.Select(v.Unpreferred()))
+	if err = cmp.Or(err, d.Err()); err != nil {
 		return err
 	}
 	var f health.Findings

@@ -1,53 +1,11 @@
 package rollcmd
 
 import (
-	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"weir/ops/internal/inspect/status"
-	"weir/ops/internal/opsconn"
-	"weir/provision/kafka"
-	"weir/provision/message/hint"
-	"weir/provision/remote/parallel"
 )
-
-// checkKeyStores refuses a roll in which a node would not come back because of its key stores. A machine that cannot be checked
-// is left to the gates: an interrupted roll may have left it booting.
-func checkKeyStores(ctx context.Context, s *opsconn.Session, p Plan) error {
-	k := s.Cluster.Kafka
-	if k == nil || !k.UsesTLS() {
-		return nil
-	}
-	var machines []string
-	reboots := false
-	for _, part := range p.Parts {
-		if part.Component == Machines || part.Unit == kafka.Unit || part.Unit == kafka.ControllerUnit {
-			machines, reboots = append(machines, part.pending()...), reboots || part.Component == Machines
-		}
-	}
-	slices.Sort(machines)
-	err := parallel.Each(slices.Compact(machines), func(name string) error {
-		if _, broker := k.Brokers[name]; !broker && (k.Controllers == nil || !k.Controllers.Has(name)) {
-			return nil
-		}
-		found, _ := kafka.StoreChecker(k.Home).Verify(ctx, s.On(name))
-		causes := found.Installed
-		if reboots { // the machine may not have noticed the file yet, and so not have saved the good copies
-			causes = append(causes, found.Rejected...)
-		}
-		if len(causes) == 0 {
-			return nil
-		}
-		return fmt.Errorf("machine %s would fail to rejoin the cluster: %s", name, strings.Join(causes, "; "))
-	})
-	if err != nil {
-		return hint.Wrap(fmt.Errorf("nothing was restarted: %w", err),
-			"fix the keystore or truststore reported by `ops verify --only keystores`")
-	}
-	return nil
-}
 
 // skipCurrent returns the pending machines whose nodes must restart to load a certificate or a trust store, and records the
 // others in Spared. That includes a trust store that may have changed, because only a restart makes its state known.

@@ -1,6 +1,7 @@
 package rollcmd
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/cenkalti/backoff/v5"
@@ -28,7 +29,7 @@ func (p *Part) requireMounts(ctx context.Context, s *opsconn.Session) {
 	}
 }
 
-// mountGuard adds checkMounts to the gate before a restart.
+// mountGuard checks the mounts at the gate before a restart, which waits while they are unknown.
 type mountGuard struct {
 	fleet.Restarter
 	session *opsconn.Session
@@ -36,9 +37,10 @@ type mountGuard struct {
 
 func (g mountGuard) Actions() fleet.Actions {
 	a := g.Restarter.Actions()
-	check := func(ctx context.Context, machines []string) error {
-		return backoff.Permanent(checkMounts(ctx, g.session, machines...))
+	check := func(ctx context.Context, name string) error {
+		dirs, err := g.session.Mounts(ctx, name)
+		return cmp.Or(backoff.Permanent(mount.Refuse(name, dirs)), err)
 	}
-	a.CanStop.After = append([]fleet.Action{{Do: check}}, a.CanStop.After...)
+	a.CanStop.After = append([]fleet.Action{fleet.OnMachine("", check)}, a.CanStop.After...)
 	return a
 }

@@ -225,6 +225,20 @@ func (r reboots) CanStop(ctx context.Context, machine string) error {
 	return nil
 }
 
+// CheckData checks the data of all servers on the machines.
+func (r reboots) CheckData(ctx context.Context, machines []string) error {
+	for _, s := range r.servers {
+		own := slices.DeleteFunc(slices.Clone(machines), func(name string) bool { return !s.runsOn(name) })
+		if len(own) == 0 {
+			continue
+		}
+		if err := s.CheckData(ctx, own); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // CheckRejoined returns nil once all services on the machine are running and its servers have rejoined the cluster.
 func (r reboots) CheckRejoined(ctx context.Context, machine string) error {
 	if err := r.servicesRunning(ctx, machine); err != nil {

@@ -219,7 +219,7 @@ func Prepare(ctx context.Context, s *opsconn.Session, brokers *Brokers, o Option
 		part.Gates = fleet.Describe(part.guard, false)
 		hasBrokers := brokers != nil && (component == Kafka || component == Machines)
 		if hasBrokers {
-			part.MaxConcurrentRestarts, part.pacing = brokers.Batching.Max, pacing(s.Cluster, o)
+			part.MaxConcurrentRestarts, part.pacing = brokers.Batching.Max, Pacing(s.Cluster, o)
 			part.Gates = part.pacing.Describe(part.Gates)
 		}
 		if err := p.inspect(ctx, s, &part, all, o, earlier, now); err != nil {
@@ -327,11 +327,8 @@ type Observers struct {
 
 // Run executes a plan. If a server does not come back, it stops before the next batch.
 func Run(ctx context.Context, f *fleet.Fleet, s *opsconn.Session, p Plan, o Options, observers Observers) error {
-	if err := checkKeyStores(ctx, s, p); err != nil {
-		return err
-	}
-	if err := checkFiles(ctx, s, p); err != nil {
-		return err
+	if err := p.decideAhead(ctx, s); err != nil {
+		return fmt.Errorf("nothing was restarted: %w", err)
 	}
 	if p.outage {
 		return runOutage(ctx, f, s, p, o, observers)

@@ -157,19 +157,6 @@ func (s script) measureReplicas() {
 	}
 }
 
-func (s script) checkFiles() {
-	dir := s.argsAfter("set -- ")[0]
-	switch d := s.machine.dirs[dir]; {
-	case d == nil:
-	case s.machine.defect == EmptyQuorumState:
-		s.row("empty", dir, "__cluster_metadata-0/quorum-state", "is empty")
-	case s.machine.defect == DeletedSegment:
-		for _, name := range slices.Sorted(maps.Keys(d.logs)) {
-			s.row("log", dir, name+"/0.log", "is missing")
-		}
-	}
-}
-
 func (s script) deleteReplicas() error {
 	if s.machine.unit(kafka.Unit).active {
 		return errors.New("the broker is not stopped")

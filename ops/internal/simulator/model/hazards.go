@@ -33,12 +33,26 @@ const (
 	NoHeartbeat Defect = "no-heartbeat"
 	// DeletedSegment takes a segment from each of the broker's replicas, until replicas are deleted.
 	DeletedSegment Defect = "deleted-segment"
+	// DeletedDirectory, RenamedReplica and WrongOwner affect all of the broker's replicas; see [Halting].
+	DeletedDirectory Defect = "deleted-directory"
+	RenamedReplica   Defect = "renamed-replica"
+	WrongOwner       Defect = "wrong-owner"
+	// FailingScan ends the scan of the files early. HiddenDamage combines it with DeletedDirectory.
+	FailingScan  Defect = "failing-scan"
+	HiddenDamage Defect = "hidden-damage"
+	// ForeignDirectory, MissingProgram and BadKeyStore only appear in the results of weir's checks.
+	ForeignDirectory Defect = "foreign-directory"
+	MissingProgram   Defect = "missing-program"
+	BadKeyStore      Defect = "bad-key-store"
 	// EmptyQuorumState truncates that file of the metadata log.
 	EmptyQuorumState Defect = "empty-quorum-state"
 )
 
 // Defects lists all defects.
-var Defects = []Defect{CrashLoop, SmallHeap, StrayFiles, CorruptLog, HungShutdown, LateElection, NoHeartbeat, DeletedSegment, EmptyQuorumState}
+var Defects = []Defect{
+	CrashLoop, SmallHeap, StrayFiles, CorruptLog, HungShutdown, LateElection, NoHeartbeat, DeletedSegment, EmptyQuorumState,
+	DeletedDirectory, RenamedReplica, WrongOwner, FailingScan, HiddenDamage, ForeignDirectory, MissingProgram, BadKeyStore,
+}
 
 // Locked is violated by a change to a machine whose lock has been lost.
 const Locked Invariant = "weir changes no machine after it has lost the lock"

@@ -43,7 +43,7 @@ func (s *state) checkLeadership(m Mutation, n *node) (stopped func()) {
 	displaced := s.displacedPartition(n.id)
 	return func() {
 		// A broker that stops without a restart is leaving or being repaired, which does not wait for elections.
-		if n.machine.awaitsElection = true; displaced != "" && !strings.HasPrefix(m.Text, "stop ") {
+		if n.machine.awaitsElection = true; displaced != "" && !strings.HasPrefix(m.Text, "stop") {
 			s.violate(Leadership, "%s while %s", describe(m), displaced)
 		}
 	}

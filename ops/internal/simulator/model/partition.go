@@ -208,6 +208,7 @@ func (s *state) electsLate(p *partition, nodes []*node) bool {
 }
 
 func (s *state) makeLeader(p *partition, id int32, nodes []*node) {
+	s.checkNewEpoch(p, nodes)
 	if p.leader, p.lastKnown, s.changed = id, nil, s.now; !slices.Contains(p.isr, id) {
 		p.isr, p.elr = []int32{id}, without(p.elr, id)
 	}

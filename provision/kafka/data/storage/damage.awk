@@ -3,7 +3,8 @@
 BEGIN {
   metadata = "__cluster_metadata-0"
   # On a compressing file system, every segment looks sparse.
-  sparse_left = 50
+  sparse_left = max_sparse = 50
+  suffixed = ".-[0-9]+\\.[^.]+-(delete|future|stray)$"
   min_window = 1024
   max_windows = 16
   uuid_length = 22
@@ -12,7 +13,7 @@ BEGIN {
 
 # The descriptor tells a segment from its compacted successor, which has the same name.
 function damaged(name, file, problem) {
-  if (!reported[name]++) print "log", (name in home ? home[name] : first), file, problem, descriptor[file]
+  if (!reported[name]++) print "log", (name in home ? home[name] : name in assigned ? assigned[name] : (parent[name], "") in directory ? parent[name] : first), file, problem, descriptor[file]
 }
 
 function required(name, file) {
@@ -40,19 +41,48 @@ function words(path,    line, all, status) {
 }
 
 # incomplete reports whether Kafka would reject one of the text files that it parses when it starts.
-function incomplete(base, text,    word, n) {
+function incomplete(base, text) {
   if (text == "?") return 0
   if (base == "quorum-state") return text !~ /[}] *$/
-  if (base == "leader-epoch-checkpoint") return (n = split(text, word, " ")) > 1 && n != 2 + 2 * word[2]
-  if (base ~ /-checkpoint$/) return (n = split(text, word, " ")) > 1 && n != 2 + 3 * word[2]
   if (match(text, / directory\.id=[^ ]*/) && RLENGTH < length(" directory.id=") + uuid_length) return 1
   return text !~ / broker\.id=[0-9]/ && (text !~ / version=1 / || text !~ / node\.id=[0-9]/ || text !~ / cluster\.id=[^ ]/)
 }
 
+# truncated reports whether a checkpoint lacks some of its entries, which have the given number of fields. It notes the replicas in the high watermarks.
+function truncated(dir, file, fields,    path, line, word, lines, total, entries) {
+  path = dir "/" file
+  while ((getline line <path) > 0) {
+    total += split(line, word, " ")
+    if (++lines == 2) entries = word[1]
+    if (lines > 2 && file == "replication-offset-checkpoint") assigned[word[1] "-" word[2]] = dir
+  }
+  close(path)
+  return total > 1 && total != 2 + fields * entries
+}
+
+# renamed reports the replicas that the broker has open under other names. A checkpoint can list a replica that was just deleted,
+# and omit one that was just created, so it takes both.
+function renamed(    name, other, others, missing, n) {
+  for (name in open_dir) if (!(name in assigned) && name != metadata) { other = name; others++ }
+  for (name in assigned) if (!(name in open_dir) && !(name in home) && !(name in marked)) missing[++n] = name
+  for (name in missing) {
+    if (n == 1 && others == 1 && (assigned[missing[1]], other) in directory) {
+      print "log", assigned[missing[1]], missing[1], "was renamed to " other
+      delete rejected[assigned[missing[1]], other]
+    } else if (others) print "log", assigned[missing[name]], missing[name], "is missing"
+  }
+}
+
+$1 == "listed" { listings++ }
+
 $1 == "open" {
   unlinked = sub(/ \(deleted\)$/, "", $3)
   n = split($3, part, "/")
-  if (part[n] !~ /^[0-9]+\.log$/ || part[n - 1] !~ /-[0-9]+$/) next
+  if (part[n] !~ /^[0-9]+\.log/ || part[n] ~ /\.(deleted|cleaned|swap)$/ || part[n - 1] ~ suffixed) next
+  open_dir[part[n - 1]] = 1
+  if (part[n - 1] !~ /-[0-9]+$/) next
+  if (sub(/\.log.+/, ".log", part[n])) unlinked = 1 # renamed
+  parent[part[n - 1]] = substr($3, 1, match($3, "/[^/]*/[^/]*$") - 1)
   file = part[n - 1] "/" part[n]
   opened[++segments] = file; log_of[file] = part[n - 1]; descriptor[file] = $2; position[file] = $5 + 0; deleted[file] = unlinked
   if (file > active[part[n - 1]]) active[part[n - 1]] = file
@@ -64,6 +94,11 @@ $1 == "nojournal" { print }
 
 $1 == "file" {
   split($3, part, "/"); name = part[1]; base = part[2]
+  if ($4 == "d" && base == "") {
+    directory[$2, name] = 1
+    if (name ~ suffixed) marked[substr(name, 1, match(name, /\.[^.]*$/) - 1)] = 1
+    else if (name !~ /^$|^remote-log-index-cache$/ && (!match(name, /.-[0-9]+$/) || substr(name, RSTART + 2) + 0 >= 2 ^ 31)) rejected[$2, name] = 1
+  }
   if (name != "" && name !~ /-[0-9]+$|-checkpoint$|^meta\.properties$|^\.lock$/) next
   if (base != "" && base !~ /^[0-9-]+\.[a-z]+$|^leader-epoch-checkpoint$|^partition\.metadata$|^quorum-state$/) next
   usable = substr($8, 6, 1) == "w" || (name == "meta.properties" && substr($8, 8, 1) == "r")
@@ -82,10 +117,12 @@ $1 == "file" {
     if (base > snapshot) snapshot = base
   }
   if ($5 == 0 && base ~ /^partition\.metadata$|^quorum-state$/) print "empty", $2, $3, "is empty"
-  if ($4 != "f" || $5 == 0 || $5 > max_text_bytes) next
+  if ($4 != "f" || $5 == 0) next
+  if (name ~ /-offset-checkpoint$/ && truncated($2, $3, 3)) print "checkpoint", $2, $3, "is incomplete"
+  if (base == "leader-epoch-checkpoint" && truncated($2, $3, 2)) damaged(name, $3, "is incomplete")
+  if ($5 > max_text_bytes) next
   if (name == "meta.properties" && incomplete(name, words($2 "/" $3))) print "identity", $2, $3, "is incomplete"
-  if (name ~ /-offset-checkpoint$/ && incomplete(name, words($2 "/" $3))) print "checkpoint", $2, $3, "is incomplete"
-  if (base ~ /^leader-epoch-checkpoint$|^quorum-state$/ && incomplete(base, words($2 "/" $3))) damaged(name, $3, "is incomplete")
+  if (base == "quorum-state" && incomplete(base, words($2 "/" $3))) damaged(name, $3, "is incomplete")
   if (base == "partition.metadata" && $5 < length("version: 0 topic_id: ") + uuid_length) damaged(name, $3, "is incomplete")
 }
 
@@ -104,15 +141,21 @@ END {
     if (dir in identity && !no_cleaner) required_checkpoint(dir, "cleaner-offset-checkpoint")
   }
   for (i = 1; i <= segments; i++) {
-    file = opened[i]; name = log_of[file]; stem = substr(file, 1, length(file) - 4)
+    file = opened[i]; name = log_of[file]
     if (deleted[file] || !(file in bytes)) damaged(name, file, "is missing")
     else if (bytes[file] < position[file]) damaged(name, file, "was truncated")
     else if (file in corrupt) damaged(name, file, "is corrupt")
-    else if (file == active[name] && position[file] > 0) {
-      # The active segment's indexes are preallocated. Kafka 0.8 has neither a time index nor meta.properties.
-      required(name, stem ".index")
-      if (home[name] in identity) required(name, stem ".timeindex")
-      if (kraft && name != metadata) required(name, name "/partition.metadata")
-    }
   }
+  for (name in active) if (position[active[name]] > 0) {
+    stem = substr(active[name], 1, length(active[name]) - 4)
+    if (kraft && name != metadata) required(name, name "/partition.metadata")
+    # The active indexes are preallocated and mapped, so a truncated one fails the next append. Closing the segment recreates a deleted one
+    # with zeros, which only slows down lookups by offset, but dates the segment to 1970. Kafka 0.8 has no time index and no meta.properties.
+    if ((stem ".index") in bytes) required(name, stem ".index")
+    if (name in home && home[name] in identity) required(name, stem ".timeindex")
+  }
+  if (logs == "*") renamed()
+  for (entry in rejected) { split(entry, part, SUBSEP); gsub(/`/, "?", part[2]); print "foreign", part[1], part[2], "is not a partition's directory, so Kafka would not start" }
+  if (sparse_left < 0) print "skipped", "only " max_sparse " sparse segments were searched for holes"
+  if (listings == 2) print "complete"
 }

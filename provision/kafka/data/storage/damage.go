@@ -4,19 +4,20 @@ import (
 	"cmp"
 	"context"
 	_ "embed"
-	"errors"
 	"fmt"
 	"path"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"weir/provision/kafka"
 	"weir/provision/machine/unit"
 	"weir/provision/remote"
+	"weir/provision/remote/reply"
 )
 
-// DamageManual explains how to repair the files that [Disk.Damage] reports.
+// DamageManual explains how to repair the files that [Disk.Scan] reports.
 const DamageManual = "docs/troubleshooting.md#damaged-files"
 
 var (
@@ -28,9 +29,6 @@ var (
 	// dataPath matches a log directory itself, and the names of Kafka's files in it.
 	dataPath = regexp.MustCompile(`^(\.|\.lock|meta\.properties|[a-z-]+-checkpoint|[\w.-]+-\d+(/\w[\w.-]*)?)$`)
 )
-
-// ErrNoJournal accompanies a result of [Disk.Damage] that may omit corrupt segments, but is otherwise complete.
-var ErrNoJournal = errors.New("journalctl failed, so the node's read errors are unknown")
 
 // DamageKind classifies damage by its repair.
 type DamageKind string
@@ -48,6 +46,8 @@ const (
 	BadCheckpoint DamageKind = "checkpoint"
 	// BadLog is a file of a replica or of the metadata log, which then has to be replicated again.
 	BadLog DamageKind = "log"
+	// ForeignDirectory is a directory whose name Kafka rejects at startup (LocalLog.parseTopicPartitionName).
+	ForeignDirectory DamageKind = "foreign"
 	// NoMetadataLog is the metadata log of a running node, if none of its segments remains.
 	NoMetadataLog DamageKind = "nolog"
 )
@@ -59,6 +59,8 @@ type DamagedFile struct {
 	Dir, Path string
 	// Problem completes a sentence about the file, such as "is missing". User runs the node.
 	Problem, User string
+	// RenamedTo is the name in Dir under which a running broker has a missing replica open, if that is certain.
+	RenamedTo string
 }
 
 // File returns the absolute path.
@@ -73,9 +75,14 @@ func (f DamagedFile) Log() string {
 // OfMetadata reports whether the file belongs to the metadata log.
 func (f DamagedFile) OfMetadata() bool { return f.Log() == metadataLog }
 
+// OfReplica reports whether the file belongs to one partition.
+func (f DamagedFile) OfReplica() bool {
+	return f.Kind != BadInstallation && !f.OfMetadata() && partitionDir.MatchString(f.Log())
+}
+
 // NeedsRebuild reports whether the file belongs to a replica that must be copied from another broker.
 func (f DamagedFile) NeedsRebuild() bool {
-	return f.Kind == BadLog && !f.OfMetadata() && partitionDir.MatchString(f.Log())
+	return f.Kind == BadLog && f.OfReplica()
 }
 
 // Damage is a list of damaged files. It need not have more than one file of each log.
@@ -98,36 +105,92 @@ func (all Damage) String() string {
 	return text
 }
 
-// Damage returns the node's damaged files. A running node serves deleted segments from its open files, so no request reveals them, and
-// the evidence is gone once it stops. The result is based on names, sizes, owners, holes, small files and the node's latest errors, not on the records.
-func (d Disk) Damage(ctx context.Context) (Damage, error) { return d.damage(ctx, "*") }
-
-// MetadataDamage is like [Disk.Damage] for the metadata log.
-func (d Disk) MetadataDamage(ctx context.Context) (Damage, error) {
-	all, err := d.damage(ctx, metadataLog)
-	return all.With(DamagedFile.OfMetadata), err
+// Scan is the result of a scan that has run to its end.
+type Scan struct {
+	Damage Damage
+	// NodeID and KRaft are from the node's properties. NodeID is -1 without them.
+	NodeID         int32
+	KRaft, Running bool
+	// NoJournal is true if the node's read errors, which reveal corrupt segments, are unknown.
+	NoJournal bool
+	// Skipped describes the other parts that were not inspected.
+	Skipped []string
 }
 
-func (d Disk) damage(ctx context.Context, logs string) (all Damage, _ error) {
+// Scan inspects the node's files. Without Dir, it finds them through the unit. A running node serves deleted segments from its open files, so no request reveals them, and
+// the evidence is gone once it stops. The result is based on names, sizes, owners, holes, small files and the node's latest errors, not on the records.
+func (d Disk) Scan(ctx context.Context) (Scan, error) { return d.scan(ctx, "*") }
+
+// MetadataDamage is like [Disk.Scan] for the metadata log.
+func (d Disk) MetadataDamage(ctx context.Context) (Damage, error) {
+	found, err := d.scan(ctx, metadataLog)
+	return found.Damage.With(DamagedFile.OfMetadata), err
+}
+
+func (d Disk) scan(ctx context.Context, logs string) (Scan, error) {
 	text := d.dirArguments() + fmt.Sprintf("unit=%s config=%s logs=%s rules=%s\n",
 		remote.Quote(cmp.Or(d.Unit, kafka.Unit)), remote.Quote(d.Config), remote.Quote(logs), remote.Quote(damageRules)) + unit.FilesScript + damageScript
 	res, err := d.Machine.Run(ctx, remote.Script{Step: "inspect the node's files", Text: text, Root: true, Limit: maxListingBytes})
 	if err != nil {
-		return nil, err
+		return Scan{}, err
 	}
-	user := ""
-	for line := range strings.Lines(string(res.Stdout)) {
-		switch f := strings.Split(strings.TrimSuffix(line, "\n"), "\t"); {
+	lines, err := reply.Lines(res.Stdout, "end")
+	if err != nil {
+		return Scan{}, fmt.Errorf("machine %s: the scan did not run to its end: %w", d.Machine.Machine(), err)
+	}
+	return d.parseScan(lines), nil
+}
+
+// renamedTo precedes the new name in the problem of a renamed replica.
+const renamedTo = "was renamed to "
+
+func (d Disk) parseScan(lines []string) Scan {
+	found, user := Scan{NodeID: -1}, ""
+	for _, line := range lines {
+		switch f := strings.Split(line, "\t"); {
 		case f[0] == "user" && len(f) == 2:
 			user = remote.Plain(f[1])
+		case f[0] == "node" && len(f) == 4:
+			if id, err := strconv.ParseInt(f[1], 10, 32); err == nil {
+				found.NodeID = int32(id)
+			}
+			found.Running, found.KRaft = f[2] != "0", f[3] != "0"
 		case f[0] == "nojournal":
-			err = ErrNoJournal
+			found.NoJournal = true
+		case f[0] == "skipped" && len(f) > 1:
+			found.Skipped = append(found.Skipped, remote.Plain(f[1]))
 		case len(f) < 4:
-		case DamageKind(f[0]) == BadInstallation:
-			all = append(all, DamagedFile{BadInstallation, remote.Plain(f[1]), remote.Plain(f[2]), remote.Plain(f[3]), user})
-		case slices.Contains(d.Dirs(), f[1]) && dataPath.MatchString(f[2]): // a repair may delete the path
-			all = append(all, DamagedFile{DamageKind(f[0]), f[1], f[2], remote.Plain(f[3]), user})
+		case DamageKind(f[0]) == BadInstallation || d.mayReport(DamageKind(f[0]), f[1], f[2]):
+			file := DamagedFile{Kind: DamageKind(f[0]), Dir: remote.Plain(f[1]), Path: remote.Plain(f[2]), Problem: remote.Plain(f[3]), User: user}
+			if name, renamed := strings.CutPrefix(file.Problem, renamedTo); renamed && isEntry(name) {
+				file.RenamedTo = name
+			}
+			found.Damage = append(found.Damage, file)
 		}
 	}
-	return all, err
+	return found
+}
+
+// mayReport limits the paths that a machine can name, because a repair may delete them.
+func (d Disk) mayReport(kind DamageKind, dir, file string) bool {
+	return (d.Dir == "" || slices.Contains(d.Dirs(), dir)) && (dataPath.MatchString(file) || kind == ForeignDirectory && isEntry(file))
+}
+
+// isEntry reports whether a name is an entry of a directory, and can be part of a hint's command.
+func isEntry(name string) bool {
+	return strings.Trim(name, ".") != "" && !strings.ContainsAny(name, "/`")
+}
+
+// RecreateDirectories creates the missing directories of the files' replicas, empty and with the owner of their log directory.
+func (d Disk) RecreateDirectories(ctx context.Context, files Damage) error {
+	if len(files) == 0 {
+		return nil
+	}
+	var dirs []string
+	for _, f := range files {
+		dirs = append(dirs, path.Join(f.Dir, f.Log()))
+	}
+	text := "set -e -- " + remote.QuoteAll(dirs...) + "\n" + `for dir do if [ ! -e "$dir" ]; then mkdir -m 750 -- "$dir"; chown -h --reference="${dir%/*}/" -- "$dir"; fi; done` + "\n"
+	_, err := d.Machine.Run(ctx, remote.Script{Step: "recreate the replicas' directories", Text: text, Root: true})
+	return err
 }

@@ -1,17 +1,31 @@
 # Prints "KIND DIRECTORY PATH PROBLEM", separated by tabs, for each damaged file of the node in $unit, whose log directories are "$@".
-# The kind "nojournal" instead means that journalctl has failed.
+# It also prints "node ID PID KRAFT", "skipped TEXT", "nojournal" if journalctl has failed, and "end" if every part has completed.
+# If $1 is empty, the properties and the directories are the unit's own.
 # $logs is a pattern for the names of the logs to inspect. The node's other files are inspected only if it is "*".
 # It needs the functions of the unit's files.sh.
 : "${pid?}" "${uid:?}" "${config?}" "${logs:?}"
+setting() { sed -n "s/^$1=//p" -- "$config" 2>/dev/null | tail -n 1; }
+if [ -z "$1" ]; then
+  config=$(property ExecStart | sed -n 's|.*kafka-server-start\.sh \(/[^ ]*\) .*|\1|p')
+  if [ "$pid" = 0 ]; then echo end; exit 0; fi
+  # shellcheck disable=SC2046 # weir's directories have no spaces
+  set -- $(setting 'log\.dirs' | tr , ' ')
+  : "${1:?the unit names no log directory}"
+fi
 kraft=$(grep -cs '^process\.roles=.' -- "$config")
 no_cleaner=$(grep -cis '^log\.cleaner\.enable=false' -- "$config")
+printf 'node\t%s\t%s\t%s\n' "$(setting '\(node\|broker\)\.id')" "$pid" "${kraft:-0}"
+
+# listed follows a find, which also exits with 1 if a file has just disappeared.
+listed() { if [ $? -le 1 ]; then echo listed; fi; }
 
 # Kafka keeps every segment open, with the file position at the end of its records. In a container, only the process's own user can
 # list its open files.
 open_segments() {
+  if [ "$pid" = 0 ]; then echo listed; return; fi
   # shellcheck disable=SC2016 # an awk program
-  as_user find "/proc/$pid/fd" -lname "*/$logs/*[0-9].log*" -printf '%f\t%l\n' |
-    as_user awk -F '\t' -v pid="$pid" '{ info = "/proc/" pid "/fdinfo/" $1; if ((getline position <info) > 0) print "open\t" $0 "\t" position; close(info) }'
+  { as_user test -r "/proc/$pid/fd" && { as_user find "/proc/$pid/fd" -lname "*/$logs/*[0-9].log*" -printf '%f\t%l\n'; listed; }; } |
+    as_user awk -F '\t' -v pid="$pid" 'NF == 1 { print; next } { info = "/proc/" pid "/fdinfo/" $1; if ((getline position <info) > 0) print "open\t" $0 "\t" position; close(info) }'
 }
 
 # A hole within one block leaves no trace in the file's size or blocks. The broker logs each read that reaches it, and followers keep retrying.
@@ -26,6 +40,7 @@ corrupt_segments() {
 files() {
   find -H "$@" -maxdepth 0 -printf 'file\t%H\t\t%y\t%s\t%b\t%U\t%M\n'
   find -H "$@" -mindepth 1 -maxdepth 2 -type d ! -name "$logs" -prune -o -printf 'file\t%H\t%P\t%y\t%s\t%b\t%U\t%M\n'
+  listed
 }
 
 # zeros FILE OFFSET BYTES relies on od, which prints repeated lines as "*".
@@ -42,7 +57,7 @@ lacks_footer() { case $(tail -c 16 -- "$1" | od -An -tx1) in '' | *' 08 00 00 00
 
 scan() {
   if [ "$logs" = '*' ]; then installation "$@"; fi
-  { open_segments; corrupt_segments; files "$@"; } 2>/dev/null | awk -F '\t' -v OFS='\t' -v uid="$uid" -v kraft="${kraft:-0}" -v no_cleaner="${no_cleaner:-0}" -v first="$1" "${rules:?}" |
+  { open_segments; corrupt_segments; files "$@"; } 2>/dev/null | awk -F '\t' -v OFS='\t' -v uid="$uid" -v kraft="${kraft:-0}" -v no_cleaner="${no_cleaner:-0}" -v first="$1" -v logs="$logs" "${rules:?}" |
     while IFS='	' read -r kind dir path rest; do
       case $kind in
       sparse) has_hole "$dir/$path" "${rest% *}" "${rest#* }" 2>/dev/null || continue; kind=log rest='was truncated' ;;
@@ -54,7 +69,11 @@ scan() {
 
 # The node creates, renames and deletes files at any time, so only a finding of two scans counts.
 cd /
-earlier=$(scan "$@" | sort -u)
-if [ -z "$earlier" ]; then exit 0; fi
-sleep 1
-{ printf '%s\n' "$earlier"; scan "$@" | sort -u; } | sort | uniq -d
+findings() { scan "$@" | sort -u | awk '/^complete/ { complete = 1; next } { print } END { exit !complete }' || { echo 'the scan did not run to its end' >&2; return 1; }; }
+earlier=$(findings "$@") || exit
+if printf %s "$earlier" | grep -qv '^skipped'; then
+  sleep 1
+  later=$(findings "$@") || exit
+  earlier=$(printf '%s\n' "$earlier" "$later" | sort | uniq -d)
+fi
+printf '%s\nend\n' "$earlier"

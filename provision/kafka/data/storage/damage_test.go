@@ -2,7 +2,6 @@ package storage
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -16,13 +15,13 @@ import (
 )
 
 // shellWithNode runs scripts on this host, with a systemctl that reports properties, and a journalctl that prints the file journal.
-type shellWithNode struct{ properties, journal string }
+type shellWithNode struct{ properties, journal, fakes string }
 
 func (shellWithNode) Machine() string { return "local" }
 
 func (n shellWithNode) Run(ctx context.Context, s remote.Script) (remote.Result, error) {
 	fakes := fmt.Sprintf("sleep() { :; }\nsystemctl() { echo %s; }\njournalctl() { cat %s; }\n", remote.Quote(n.properties), remote.Quote(n.journal))
-	out, err := exec.CommandContext(ctx, "sh", "-c", fakes+s.Text).Output()
+	out, err := exec.CommandContext(ctx, "sh", "-c", fakes+n.fakes+s.Text).Output()
 	return remote.Result{Stdout: out}, err
 }
 
@@ -33,7 +32,7 @@ func runningNode(t *testing.T, dir string) Disk {
 		for f in unit journal etc/key.pem; do echo x >$f; done
 		printf 'records\32\0\0\0\10\0\0\0\4\6\0\0\0\0' >data/$M/7-1.checkpoint
 		printf '0\n2\nt 0 17\nt 1 23\n' >data/cleaner-offset-checkpoint
-		: >data/replication-offset-checkpoint
+		printf '0\n1\nt 0 17\n' >data/replication-offset-checkpoint
 		id=r94aUqn2S0K-nWJ2VJJt4g
 		printf '#\ncluster.id=%s\nnode.id=1\nversion=1\ndirectory.id=%s\n' $id $id >data/meta.properties
 		printf 'version: 0\ntopic_id: %s' $id >data/t-0/partition.metadata
@@ -57,8 +56,8 @@ func runningNode(t *testing.T, dir string) Disk {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = node.Wait() })
-	properties := fmt.Sprintf("User=%d\nMainPID=%d\nActiveState=active\nFragmentPath=%s/unit", os.Getuid(), node.Process.Pid, dir)
-	return BrokerDisk(shellWithNode{properties, dir + "/journal"}, dir+"/etc/server.properties", []string{dir + "/data"})
+	properties := fmt.Sprintf("User=%d\nMainPID=%d\nActiveState=active\nFragmentPath=%s/unit\nExecStart=/kafka-server-start.sh %[3]s/etc/server.properties ;", os.Getuid(), node.Process.Pid, dir)
+	return BrokerDisk(shellWithNode{properties, dir + "/journal", ""}, dir+"/etc/server.properties", []string{dir + "/data"})
 }
 
 func shellIn(t *testing.T, dir, script string) {
@@ -72,8 +71,28 @@ func TestDamage_FailedJournalctl(t *testing.T) {
 	dir := t.TempDir()
 	disk := runningNode(t, dir)
 	shellIn(t, dir, "rm journal data/t-0/0.log")
-	if all, err := disk.Damage(t.Context()); len(all) != 1 || !errors.Is(err, ErrNoJournal) {
-		t.Errorf("got %v, %v; want the deleted segment and %v", all, err, ErrNoJournal)
+	if found, err := disk.Scan(t.Context()); len(found.Damage) != 1 || !found.NoJournal || err != nil {
+		t.Errorf("got %+v, %v; want the deleted segment and no journal", found, err)
+	}
+}
+
+func TestScan_FailsIfAnyPartFails(t *testing.T) {
+	disk := runningNode(t, t.TempDir())
+	for _, program := range []string{"awk", "find", "sort"} {
+		shell := disk.Machine.(shellWithNode)
+		shell.fakes = program + "() { return 137; }; "
+		if found, err := BrokerDisk(shell, disk.Config, disk.Dirs()).Scan(t.Context()); err == nil {
+			t.Errorf("with a killed %s: got %+v, want an error", program, found)
+		}
+	}
+}
+
+func TestScan_FindsDirectoriesThroughUnit(t *testing.T) {
+	dir := t.TempDir()
+	disk := runningNode(t, dir)
+	shellIn(t, dir, `rm data/t-0/0.log; { echo node.id=7; echo "log.dirs=$PWD/data"; } >>etc/server.properties`)
+	if found, err := (Disk{Machine: disk.Machine}).Scan(t.Context()); len(found.Damage) != 1 || found.NodeID != 7 || !found.Running || !found.KRaft {
+		t.Errorf("got %+v, %v; want the deleted segment of the running KRaft node 7", found, err)
 	}
 }
 
@@ -88,6 +107,15 @@ func TestDamage_RealShell(t *testing.T) {
 		"deleted segment":            {"rm data/t-0/0.log", "log t-0/0.log is missing"},
 		"replaced segment":           {"cp data/t-0/0.log .; mv 0.log data/t-0", "log t-0/0.log is missing"},
 		"moved replica":              {"mv data/t-0 .", "log t-0/0.log is missing"},
+		"renamed replica":            {"mv data/t-0 data/t-0.bak", "log t-0 was renamed to t-0.bak"},
+		"renamed to a valid name":    {"mv data/t-0 data/old-t-0", "log t-0 was renamed to old-t-0"},
+		"moved and renamed":          {"mv data/t-0 saved", "log t-0 is missing"},
+		"renamed segment":            {"mv data/t-0/0.log data/t-0/0.log.1", "log t-0/0.log is missing"},
+		"foreign directory":          {"mkdir 'data/my backup'", "foreign my backup is not a partition's directory, so Kafka would not start"},
+		"copied replica":             {"cp -r data/t-0 data/t-0.bak", "foreign t-0.bak is not a partition's directory, so Kafka would not start"},
+		"Kafka's own directories":    {"cd data; mkdir remote-log-index-cache a.b-1.1f-future a-1.1f-stray a-2.1f-delete", ""},
+		"deleted offset index":       {"rm data/t-0/5.index", ""},
+		"large partial checkpoint":   {"{ echo 0; echo 20000; seq -f 't %g 1' 19999; } >data/cleaner-offset-checkpoint", "checkpoint cleaner-offset-checkpoint is incomplete"},
 		"shortened segment":          {"truncate -s -1 data/t-0/0.log", "log t-0/0.log was truncated"},
 		"write after a truncation":   {": >data/t-0/5.log; truncate -s 100M data/t-0/5.log", "log t-0/5.log was truncated"},
 		"active index":               {": >data/t-0/5.timeindex", "log t-0/5.timeindex is empty"},
@@ -122,8 +150,8 @@ func TestDamage_RealShell(t *testing.T) {
 			dir := t.TempDir()
 			disk := runningNode(t, dir)
 			shellIn(t, dir, c.script)
-			all, err := disk.Damage(t.Context())
-			got := ""
+			found, err := disk.Scan(t.Context())
+			all, got := found.Damage, ""
 			for _, f := range all {
 				got += fmt.Sprint(f.Kind, " ", f.Path, " ", f.Problem)
 			}

@@ -24,7 +24,7 @@ import (
 	"weir/provision/fleet/rollout"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
-	"weir/provision/message/hint"
+	"weir/provision/kafka/procedure/safety"
 	"weir/provision/remote/timeout"
 )
 
@@ -199,10 +199,13 @@ type run struct {
 	reordered, elected map[string]bool
 	// rejected holds the reasons for which the controller has refused a new order.
 	rejected map[string]string
+	// decided holds the partitions that package safety has considered, and withheld its objections.
+	decided  map[string]bool
+	withheld map[string]error
 }
 
 func newRun(admin *cluster.Admin, view viewer, plan planner) run {
-	return run{admin, view, plan, map[string]bool{}, map[string]bool{}, map[string]string{}}
+	return run{admin, view, plan, map[string]bool{}, map[string]bool{}, map[string]string{}, map[string]bool{}, map[string]error{}}
 }
 
 // apply plans and carries out changes until none is left.
@@ -224,9 +227,36 @@ func apply(ctx context.Context, admin *cluster.Admin, view viewer, planned plann
 	return Result{len(r.reordered), len(r.elected), plan.Blocked}, err
 }
 
-// observe plans for the current state. A reorder would replace the target of a reassignment that is in progress, or revert one
-// that has just finished, so it lists the reassignments both before and after it reads the replicas.
+// observe plans the changes that package safety allows. It plans again after that decision, which can take seconds.
 func (r run) observe(ctx context.Context) (Plan, error) {
+	plan, err := r.read(ctx)
+	if err != nil || len(plan.Changes) == 0 {
+		return plan, err
+	}
+	var undecided []cluster.Partition
+	for _, c := range plan.Changes {
+		p := c.Partition
+		if p.Replicas = c.Order; !r.decided[p.String()] {
+			undecided = append(undecided, p)
+		}
+	}
+	if len(undecided) == 0 {
+		return plan, nil
+	}
+	d, err := safety.MayChangeLeaders(ctx, r.admin, safety.Election, undecided)
+	if err != nil {
+		return Plan{}, err
+	}
+	for _, p := range undecided {
+		r.decided[p.String()] = true
+	}
+	maps.Copy(r.withheld, d.Withheld())
+	return r.observe(ctx)
+}
+
+// read plans for the current state. A reorder would replace the target of a reassignment that is in progress, or revert one
+// that has just finished, so it lists the reassignments both before and after it reads the replicas.
+func (r run) read(ctx context.Context) (Plan, error) {
 	before, err := r.admin.Reassigning(ctx)
 	if err != nil {
 		return Plan{}, err
@@ -236,7 +266,6 @@ func (r run) observe(ctx context.Context) (Plan, error) {
 		return Plan{}, err
 	}
 	r.admin.ReadCordons(ctx, &v)
-	gaps, _ := r.admin.FindGaps(ctx, v.Brokers, v.Partitions) // an unresponsive broker may be the reason for the demotion
 	after, err := r.admin.Reassigning(ctx)
 	if err != nil {
 		return Plan{}, err
@@ -245,19 +274,19 @@ func (r run) observe(ctx context.Context) (Plan, error) {
 	for _, name := range slices.Concat(before, after) {
 		known[name] = "a reassignment is in progress"
 	}
-	plan := r.plan(v, obstacles(v, known)).withhold(gaps.Certain())
+	plan := r.plan(v, obstacles(v, known)).withhold(r.withheld)
 	plan.Before = v
 	return plan, nil
 }
 
-// withhold blocks the changes that would make a replica with a gap the preferred leader, because Kafka would soon elect it.
-func (plan Plan) withhold(gaps cluster.Gaps) Plan {
+// withhold blocks the changes that have a cause, by partition. That includes a mere reorder, because Kafka would soon hold the election.
+func (plan Plan) withhold(causes map[string]error) Plan {
 	plan.Changes = slices.DeleteFunc(plan.Changes, func(c Change) bool {
-		lacks := gaps.Has(c.Partition, c.Order[0])
-		if lacks {
-			plan.Blocked = append(plan.Blocked, Blocked{c.Partition.String(), fmt.Sprintf("broker %d is missing records; rebuild its replicas with "+hint.DirectRepair, c.Order[0])})
+		cause := causes[c.Partition.String()]
+		if cause != nil {
+			plan.Blocked = append(plan.Blocked, Blocked{c.Partition.String(), cause.Error() + "; apply the fix that `ops doctor` shows"})
 		}
-		return lacks
+		return cause != nil
 	})
 	return plan
 }

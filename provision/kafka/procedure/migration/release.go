@@ -254,6 +254,9 @@ func (m Migration) restart(ctx context.Context, name string) error {
 	}
 	// Best effort, because the cluster may have no active controller.
 	_ = rollout.Wait(ctx, timeout.Scaled(ctx, reregisterTimeout), func(ctx context.Context) error { return m.Roll.RestoreLeaders(ctx, []string{name}) }, nil)
+	if err := gate(func(ctx context.Context) error { return fleet.CheckStop(ctx, m.Roll, name) }); err != nil {
+		return err
+	}
 	if err := gate(func(ctx context.Context) error { return fleet.MayStop(ctx, m.Roll, name) }); err != nil {
 		return err
 	}

@@ -22,6 +22,7 @@ import (
 	"weir/provision/kafka/procedure/peers"
 	"weir/provision/kafka/procedure/receipt/probe"
 	"weir/provision/kafka/procedure/restartgate"
+	"weir/provision/kafka/procedure/safety"
 	"weir/provision/machine"
 	"weir/provision/remote"
 	"weir/provision/remote/parallel"
@@ -63,6 +64,8 @@ type Change struct {
 type Consent struct {
 	// AcceptDataLoss lists the topics whose last replicas may be lost along with a broker's data.
 	AcceptDataLoss []string
+	// Unscanned lists the machines whose failed inspection blocks no restart.
+	Unscanned []string
 	// ExpireRecords lists the topics whose records the change may expire.
 	ExpireRecords expiry.Consent
 	// ConfirmIrreversible confirms the irreversible steps, including raising the feature levels.
@@ -118,7 +121,7 @@ func (c Change) guard(ctx context.Context, roll restartgate.Roll, choose func(co
 		g.Expiries = c.expiries(ctx, roll)
 	}
 	roll.MayReconfigure = c.expiryGate(roll)
-	roll.Replicas.Disks = c.keptDisks(roll.Disks)
+	roll.Inspection = restartgate.Inspection{Path: safety.Update, Unscanned: c.Unscanned}
 	if kafka.VersionOrDefault(spec.Version).Features.Has(kafka.AdminProtocol) {
 		roll.RelaxTopics = func(ctx context.Context) { c.relaxTopics(ctx, roll.Admin) }
 	}
@@ -134,7 +137,7 @@ func (c Change) guard(ctx context.Context, roll restartgate.Roll, choose func(co
 	if err := checkReplacedInPlace(ctx, g.Guard, change); err != nil {
 		return Guarded{}, err
 	}
-	g.Guard = c.requireIntactReplicas(WithRoles(g.Guard, change), roll)
+	g.Guard = decidedAhead{WithRoles(g.Guard, change), roll}
 	return g, nil
 }
 

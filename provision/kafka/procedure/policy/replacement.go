@@ -118,7 +118,7 @@ func (c Change) SpareGate(ctx context.Context, machine string) (func(context.Con
 				return err
 			}
 		}
-		return g.Guard.CanStop(ctx, machine)
+		return fleet.CheckStop(ctx, g.Guard, machine)
 	}, nil
 }
 

@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"slices"
 
+	"weir/provision/fleet"
 	"weir/provision/fleet/rollout"
 	"weir/provision/kafka"
 	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/procedure/demotion"
 	"weir/provision/kafka/procedure/receipt/probe"
+	"weir/provision/kafka/procedure/safety"
 	"weir/provision/message/hint"
 	"weir/provision/message/phrase"
 	"weir/provision/remote/timeout"
@@ -30,6 +32,7 @@ func (r Run) Move(ctx context.Context, d Document, remaining Planner) error {
 	k := r.Session.Cluster.Kafka
 	canary := &probe.Probe{Admin: r.Session.Admin, Disabled: k.NoReceipt, ExcludedBrokers: r.Drain, Brokers: k.Brokers, Warn: r.Warn}
 	r.Canary = canary
+	defer fleet.WatchCrashes(ctx, r.Session.Admin.Machines().All, kafka.Unit, r.Warn)()
 	err := r.whileDraining(ctx, func() error { return r.movePhases(ctx, d.Phases(), remaining) })
 	result, lost := canary.End(context.WithoutCancel(ctx))
 	if result != nil {
@@ -66,7 +69,7 @@ func (r Run) movePhases(ctx context.Context, phases [][]Move, remaining Planner)
 func (r Run) movePasses(ctx context.Context, moves []Move, remaining Planner) error {
 	admin := r.Session.Admin
 	for pass := 1; ; pass++ {
-		if err := checkGaps(ctx, admin, moves); err != nil {
+		if err := mayMove(ctx, admin, moves); err != nil {
 			return err
 		}
 		completed, err := r.Do(ctx, moves)
@@ -107,8 +110,8 @@ func (r Run) movePasses(ctx context.Context, moves []Move, remaining Planner) er
 	}
 }
 
-// checkGaps returns an error if a move would make a replica that is missing records the preferred leader.
-func checkGaps(ctx context.Context, admin *cluster.Admin, moves []Move) error {
+// mayMove returns an error if package safety objects to a move, or to the election that follows it.
+func mayMove(ctx context.Context, admin *cluster.Admin, moves []Move) error {
 	view, err := admin.View(ctx)
 	if err != nil {
 		return err
@@ -121,8 +124,11 @@ func checkGaps(ctx context.Context, admin *cluster.Admin, moves []Move) error {
 	for i, p := range moving {
 		moving[i].Replicas = targets[p.String()]
 	}
-	gaps, _ := admin.FindGaps(ctx, view.Brokers, moving) // an unresponsive broker may be the reason for the moves
-	return gaps.Preferred().Refusal("move the replicas")
+	d, err := safety.MayChangeLeaders(ctx, admin, safety.Election, moving)
+	if err = cmp.Or(err, d.Err()); err != nil {
+		return fmt.Errorf("cannot move the replicas: %w", err)
+	}
+	return nil
 }
 
 // electPreferred elects the preferred leaders of completed moves, and returns metadata that includes their result. It
@@ -141,7 +147,7 @@ func electPreferred(ctx context.Context, admin *cluster.Admin, completed []Move)
 				elect[m.Topic] = append(elect[m.Topic], m.ID)
 			}
 		}
-		return admin.Elect(ctx, elect)
+		return safety.Elect(ctx, admin, safety.Election, view.Select(elect))
 	}, nil)
 	return view, err
 }

@@ -13,6 +13,7 @@ import (
 	"weir/provision/kafka/data/storage"
 	"weir/provision/kafka/procedure/internal/loss"
 	"weir/provision/kafka/procedure/restartgate"
+	"weir/provision/kafka/procedure/safety"
 	"weir/provision/machine/layout"
 	"weir/provision/message/hint"
 	"weir/provision/message/phrase"
@@ -179,7 +180,7 @@ func (r *run) awaitReplicas(ctx context.Context) error {
 				return err
 			}
 		}
-		return r.admin.Elect(ctx, expected.Unpreferred())
+		return safety.Elect(ctx, r.admin, safety.ReturnLeaders, expected.Select(expected.Unpreferred()))
 	})
 	if _, timedOut := errors.AsType[*rollout.WaitError](err); timedOut {
 		cause, _ := hint.Split(hint.Message(err))

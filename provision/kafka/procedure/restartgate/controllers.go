@@ -132,7 +132,7 @@ func (c Controllers) Healthy(ctx context.Context) error { return c.CheckVoters(c
 // ForControllers returns the gates for the dedicated controllers of r's cluster, which listen at the given addresses. ids and
 // disks are keyed by machine.
 func (r Roll) ForControllers(addresses []string, ids map[string]int32, disks map[string]storage.Disk) Roll {
-	return Roll{Admin: r.Admin.ForControllers(addresses), Brokers: ids, Disks: disks, OtherNodes: r.NodeDisks(), Peers: r.Peers, Warn: r.Warn, OnVoterChanged: r.OnVoterChanged}
+	return Roll{Admin: r.Admin.ForControllers(addresses), Brokers: ids, Disks: disks, Inspection: r.Inspection, OtherNodes: r.NodeDisks(), Peers: r.Peers, Warn: r.Warn, OnVoterChanged: r.OnVoterChanged}
 }
 
 // ControllerGates returns the health gates for a spec's dedicated controllers. It reuses the machine connections

@@ -6,6 +6,7 @@ import (
 	"weir/provision/fleet/health"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/procedure/demotion"
+	"weir/provision/kafka/procedure/safety"
 )
 
 // electAtEnd is the last preferred leader election of a change. It first enforces the demotions, and deletes the records of
@@ -18,7 +19,7 @@ func (r Roll) electAtEnd(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return r.tolerateGaps(r.Admin.Elect(ctx, v.Unpreferred()))
+	return r.tolerateWithheld(safety.Elect(ctx, r.Admin, safety.Election, v.Select(v.Unpreferred())))
 }
 
 func (r Roll) enforceDemotions(ctx context.Context, v cluster.View) (cluster.View, error) {

@@ -12,25 +12,10 @@ import (
 	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/procedure/quorum"
+	"weir/provision/kafka/procedure/safety"
 	"weir/provision/machine"
 	"weir/provision/remote/parallel"
 )
-
-// Described returns s with the description of the quorum in v, which must have one.
-func Described(s quorum.State, v cluster.View) quorum.State {
-	convert := func(all []adminapi.QuorumReplica) (replicas []quorum.Replica) {
-		for _, r := range all {
-			replica := quorum.Replica{ID: r.ID, Address: r.Address, CaughtUp: cluster.CaughtUp(r), Behind: r.Behind}
-			if r.Directory != (adminapi.DirectoryID{}) {
-				replica.Directory = r.Directory.String()
-			}
-			replicas = append(replicas, replica)
-		}
-		return replicas
-	}
-	s.Leader, s.Voters, s.Observers = v.Quorum.Leader, convert(v.Quorum.Voters), convert(v.Quorum.Observers)
-	return s
-}
 
 // StepError returns the error for a wait or a refusal, and nil for any other step. A refusal's error is permanent.
 func StepError(step quorum.Step) error {
@@ -61,7 +46,7 @@ func (r Roll) Execute(ctx context.Context, v cluster.View, s quorum.State, g quo
 	}
 	var performed []quorum.Step
 	for {
-		step := Described(s, v).Next(g)
+		step := safety.Described(s, v).Next(g)
 		if step.Kind <= quorum.Refuse {
 			return end(StepError(step))
 		}

@@ -67,10 +67,6 @@ func (r Roll) CanStop(ctx context.Context, machine string) error {
 	if err := r.checkPeers(ctx, machine); err != nil { // first, because it can take seconds, which would outdate the view
 		return err
 	}
-	if err := r.CheckZooKeeper(ctx, machine); err != nil {
-		return err
-	}
-	damage := r.findDamage(ctx)
 	v, err := r.Admin.View(ctx)
 	if err != nil {
 		return err
@@ -84,9 +80,6 @@ func (r Roll) CanStop(ctx context.Context, machine string) error {
 	if err := r.checkVote(ctx, seen, machine, id); err != nil {
 		return errors.Join(unreachable, err)
 	}
-	if err := r.checkSuccessors(ctx, seen, machine, id); err != nil {
-		return err
-	}
 	if len(warn) > 0 && r.Warn != nil {
 		r.Warn(machine, warn)
 	}
@@ -97,9 +90,9 @@ func (r Roll) CanStop(ctx context.Context, machine string) error {
 		return err
 	}
 	if r.Declares(machine) {
-		err = r.losses().MayRestart(ctx, machine)
+		return r.losses().MayRestart(ctx, machine)
 	}
-	return cmp.Or(err, checkDamage(v, damage, id))
+	return nil
 }
 
 // checkVote calls [Roll.CanStopController] for a broker. A node votes even while its broker is fenced. It then does not wait for

@@ -1,6 +1,7 @@
 package restartgate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/procedure/safety"
 	"weir/provision/message/phrase"
 	"weir/provision/remote/parallel"
 	"weir/provision/remote/timeout"
@@ -50,7 +52,11 @@ func (r Roll) RestoreLeaders(ctx context.Context, stopping []string) error {
 	if len(displaced) == 0 {
 		return r.checkCoordinators(ctx, v)
 	}
-	if err := electInBatches(ctx, canariesFirst(displaced), r.Admin.Elect); err != nil {
+	d, err := safety.MayChangeLeaders(ctx, r.Admin, safety.ReturnLeaders, displaced)
+	if err != nil {
+		return err
+	}
+	if err := cmp.Or(electInBatches(ctx, canariesFirst(d.Allowed()), r.Admin.Elect), d.Err()); err != nil {
 		return err
 	}
 	return fmt.Errorf("the preferred leader is being elected for %s", listPartitions(displaced))
@@ -94,11 +100,7 @@ func electInBatches(ctx context.Context, all []cluster.Partition, elect func(con
 				return err
 			}
 		}
-		byTopic := map[string][]int32{}
-		for _, p := range batch {
-			byTopic[p.Topic] = append(byTopic[p.Topic], p.ID)
-		}
-		if err := retryBriefly(ctx, func(ctx context.Context) error { return elect(ctx, byTopic) }); err != nil {
+		if err := retryBriefly(ctx, func(ctx context.Context) error { return elect(ctx, cluster.IDsByTopic(batch)) }); err != nil {
 			return err
 		}
 	}

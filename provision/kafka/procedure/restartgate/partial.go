@@ -19,7 +19,7 @@ type Partial struct{ Roll }
 // Excluding returns the gates for a change that skips the given machines, which may be down. The check before
 // each restart still considers all replicas and controllers.
 func (r Roll) Excluding(machines []string) Partial {
-	r.Brokers, r.partial, r.Finalize = maps.Clone(r.Brokers), true, false
+	r.unskipped, r.Brokers, r.partial, r.Finalize = r.Brokers, maps.Clone(r.Brokers), true, false
 	maps.DeleteFunc(r.Brokers, func(name string, _ int32) bool { return slices.Contains(machines, name) })
 	r.Logging, r.Peers.Endpoints = r.Logging.without(machines), r.Peers.Endpoints.Without(machines...)
 	return Partial{r}
@@ -45,7 +45,7 @@ func (r Roll) CanStopNow(ctx context.Context, machine string, runs bool) error {
 	if err != nil {
 		return errors.Join(err, unreachable)
 	}
-	return nil
+	return r.CheckData(ctx, []string{machine})
 }
 
 // errNoMetadata prevents forming a new cluster while the machines that have the metadata may be down.

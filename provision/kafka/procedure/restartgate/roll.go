@@ -51,9 +51,8 @@ type Roll struct {
 	Batching Batching
 	// Disks holds the log directories of all brokers, including departing ones, by machine. A broker without an
 	// entry is assumed to have its data.
-	Disks map[string]storage.Disk
-	// Replicas is checked before each broker stops.
-	Replicas ReplicaCheck
+	Disks      map[string]storage.Disk
+	Inspection Inspection
 	// OtherNodes holds the directories of further nodes that may be voters, by ID, as during a role change.
 	OtherNodes map[int32]storage.Disk
 	// Peers holds the connections that are tested before a node stops.
@@ -77,6 +76,8 @@ type Roll struct {
 	stalled map[int32]bool
 	// partial is true if the change skips some machines, which may be down.
 	partial bool
+	// unskipped is Brokers with those machines.
+	unskipped map[string]int32
 }
 
 // New returns the gates for the brokers of a cluster, as ops up and ops roll use them. They restart brokers and change no voter
@@ -86,6 +87,9 @@ func New(admin *cluster.Admin, k inventory.Kafka, disks map[string]storage.Disk,
 	r.Rebuilds = &rebuild.Supervisor{
 		Admin: admin, Throttle: k.RebuildThrottle, StandingRate: k.Throttles[adminapi.FollowerRate], Brokers: k.Brokers, Disks: disks,
 		Warn: func(machine, text string) { warn(machine, health.Findings{{Subject: "rebuild", Found: text}}) },
+	}
+	if k.UsesTLS() {
+		r.Inspection.Release = k.Home
 	}
 	if k.Controllers != nil {
 		r.Mode, r.Controllers = FixedControllers, k.Controllers.Members

@@ -11,6 +11,7 @@ import (
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/data/storage"
 	"weir/provision/kafka/procedure/quorum"
+	"weir/provision/kafka/procedure/safety"
 	"weir/provision/remote/parallel"
 )
 
@@ -24,7 +25,7 @@ func (r Roll) CanStopController(ctx context.Context, v cluster.View, machine str
 	if _, leaves := r.Leaving[machine]; leaves && !r.Declares(machine) {
 		delete(disks, id)
 	}
-	s, _ := ObserveVoters(ctx, v, cluster.ExpectedVoters(*v.Quorum, r.voters()), disks) // the other gates deal with unreachable machines
+	s, _ := ObserveVoters(ctx, v, cluster.ExpectedVoters(*v.Quorum, r.voters()), disks) // CheckData objects to a machine that cannot be inspected
 	step := withDamagedLogs(ctx, s, disks).Stop(id)
 	if err := cmp.Or(StepError(step), ctx.Err()); err != nil {
 		return err
@@ -83,7 +84,7 @@ func ObserveVoters(ctx context.Context, v cluster.View, declared map[int32]strin
 			failed[nodes[i].Machine] = err
 		}
 	}
-	return Described(quorum.State{Nodes: nodes}, v), failed
+	return safety.Described(quorum.State{Nodes: nodes}, v), failed
 }
 
 // withDamagedLogs adds the damaged files of the voters whose directories [ObserveVoters] has inspected.

@@ -22,7 +22,8 @@ const (
 
 // DuringUpdate adapts a next step to a stack whose last update has not finished, and that therefore cannot be repaired.
 func DuringUpdate(next string) string {
-	return strings.NewReplacer(Resync, Resync, Repair, Up, hint.DirectRepair, Up, RevertTopics, Up, "`ops repair --certificates`", Up).Replace(next)
+	const rebuild = hint.DirectRepair + " before" // replicas and ZooKeeper members are also repaired during an update
+	return strings.NewReplacer(rebuild, rebuild, Repair, Up, hint.DirectRepair, Up, RevertTopics, Up, "`ops repair --certificates`", Up).Replace(next)
 }
 
 // SSHTo returns the command line that an operator would type to run command on a machine as root. If command is

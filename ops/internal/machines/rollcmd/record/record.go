@@ -59,7 +59,10 @@ func (s Store) Read(ctx context.Context) Record {
 		}
 	}
 	newest = s.withLogged(newest)
-	newest.Rolls = slices.DeleteFunc(newest.Rolls, func(r Roll) bool { return s.Now().Sub(r.Since) > runlog.Resumable || !r.valid() })
+	newest.Rolls = slices.DeleteFunc(newest.Rolls, func(r Roll) bool {
+		replaced := slices.ContainsFunc(r.Wanted, func(name string) bool { return !slices.Contains(s.Machines, name) })
+		return replaced || s.Now().Sub(r.Since) > runlog.Resumable || !r.valid()
+	})
 	return newest
 }
 

@@ -79,7 +79,7 @@ func TestStore_NewestCopyWinsDespiteSlowClock(t *testing.T) {
 }
 
 func TestStore_IgnoresUnusableRolls(t *testing.T) {
-	s, forged := storeIn(t.TempDir(), ""), append(rollOf("forged", 0, "b"), rollOf("option", 0, "c")...)
+	s, forged := storeIn(t.TempDir(), ""), append(rollOf("forged", 0, "b"), rollOf("option", 0, "a", "b")...)
 	forged[0].Resume, forged[1].Unit = "ops roll; ops down", "--host=other"
 	check(t, s.Begin(t.Context(), append(rollOf("old", 25*time.Hour, "a"), forged...)))
 	wantRuns(t, s, "")
@@ -103,4 +103,11 @@ func TestStore_MigratesRunLogsOfEarlierVersions(t *testing.T) {
 	wantRuns(t, elsewhere, "other r")
 	check(t, elsewhere.Finish(t.Context(), rollOf("all", 0, "a", "b")))
 	wantRuns(t, here, "")
+}
+
+func TestStore_ForgetsRollOfReplacedMachine(t *testing.T) {
+	s := storeIn(t.TempDir(), "")
+	check(t, s.Begin(t.Context(), append(rollOf("kept", 0, "a"), rollOf("replaced", 0, "b")...)))
+	s.Machines = []string{"a", "c"}
+	wantRuns(t, s, "kept")
 }

@@ -12,7 +12,7 @@ import (
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/data/storage"
 	"weir/provision/kafka/procedure/quorum"
-	"weir/provision/kafka/procedure/restartgate"
+	"weir/provision/kafka/procedure/safety"
 	"weir/provision/machine/unit"
 	"weir/provision/remote/parallel"
 )
@@ -39,7 +39,7 @@ func hasController(s kafka.Spec, id int32) bool {
 // described adds the quorum in v to a state. It locates the undeclared voters by their earlier declarations, or else by their
 // addresses.
 func (c Change) described(s quorum.State, v cluster.View) quorum.State {
-	s = restartgate.Described(s, v)
+	s = safety.Described(s, v)
 	s.History.Machines = map[int32]string{}
 	for i, r := range s.Voters {
 		host, _, err := net.SplitHostPort(r.Address)
