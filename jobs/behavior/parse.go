@@ -49,13 +49,31 @@ func (e *ParseError) Error() string {
 	return fmt.Sprintf("invalid behavior message (%s): expected %s", e.Reason, e.Reason.expected())
 }
 
-// Parse parses one message. The input must match the text form exactly, with no padding or trailing newline.
+// Grammar is the version of the text form that [Parse] accepts. [ParseStrict] accepts the previous one.
+const Grammar = 2
+
+// Parse parses one message. As in the article's parser, each number is a decimal that may be padded with spaces, tabs and line
+// ends. The clicks and the like must equal an integer exactly. A byte order mark before the page ID is ignored.
+//
 // Parse does not allocate for a valid message, and the returned Page aliases line. For an invalid message the
 // error is a *ParseError.
 func Parse(line []byte) (Message, error) {
 	if m, ok := parseFast(line); ok {
 		return m, nil
 	}
+	return parseSlow(bytes.TrimPrefix(line, []byte("\ufeff")), false)
+}
+
+// ParseStrict is like Parse for the first version of the text form, with which existing totals may have been counted. It accepts
+// no padding and only plain integers, and treats a byte order mark as part of the page ID.
+func ParseStrict(line []byte) (Message, error) {
+	if m, ok := parseFast(line); ok {
+		return m, nil
+	}
+	return parseSlow(line, true)
+}
+
+func parseSlow(line []byte, strict bool) (Message, error) {
 	if len(line) == 0 {
 		return Message{}, &ParseError{ReasonEmpty}
 	}
@@ -72,17 +90,64 @@ func Parse(line []byte) (Message, error) {
 		return Message{}, &ParseError{ReasonFields}
 	}
 	m := Message{Page: line[:a:a]}
-	reason := m.parseFields(line[a+1:b], line[b+1:c], line[c+1:])
+	var reason Reason
+	switch {
+	case !validPage(m.Page):
+		reason = ReasonPage
+	case strict:
+		reason = m.parseStrictFields(line[a+1:b], line[b+1:c], line[c+1:])
+	default:
+		reason = m.parseFields(unpad(line[a+1:b]), unpad(line[b+1:c]), unpad(line[c+1:]))
+	}
 	if reason != "" {
 		return Message{}, &ParseError{reason}
 	}
 	return m, nil
 }
 
+func unpad(field []byte) []byte { return bytes.Trim(field, " \t\r\n") }
+
 func (m *Message) parseFields(clicks, stay, score []byte) (reason Reason) {
-	if !validPage(m.Page) {
-		return ReasonPage
+	var ok bool
+	if m.Clicks, ok = parseInteger(clicks); !ok {
+		return ReasonClicks
 	}
+	if m.Clicks < 0 || m.Clicks > MaxClicks {
+		return ReasonClicksRange
+	}
+	if m.StayNano, reason = parseStay(stay); reason != "" {
+		return reason
+	}
+	if m.Like, ok = parseInteger(score); !ok || m.Like < -1 || m.Like > 1 {
+		return ReasonLike
+	}
+	return ""
+}
+
+// parseInteger parses a decimal whose value is an integer. Beyond MaxClicks, the result is only known to be out of range.
+func parseInteger(s []byte) (n int64, ok bool) {
+	d, ok := scanDecimal(s)
+	if !ok {
+		return 0, false
+	}
+	point := len(d.whole) + d.exponent
+	for i := max(point, 0); i < d.len(); i++ {
+		if d.digit(i) != 0 {
+			return 0, false
+		}
+	}
+	for i := 0; i < point && n <= MaxClicks && (i < d.len() || n > 0); i++ {
+		if n *= 10; i < d.len() {
+			n += d.digit(i)
+		}
+	}
+	if d.negative {
+		n = -n
+	}
+	return n, true
+}
+
+func (m *Message) parseStrictFields(clicks, stay, score []byte) (reason Reason) {
 	if m.Clicks, reason = parseClicks(clicks); reason != "" {
 		return reason
 	}

@@ -60,15 +60,15 @@ func TestParse_ReportsReason(t *testing.T) {
 		{"clicks beyond 64 bits", "p|99999999999999999999|1|1", ReasonClicksRange},
 		{"a non-numeric stay", "p|1|NaN|1", ReasonStay},
 		{"a stay without digits", "p|1|.|1", ReasonStay},
-		{"a stay with a space", "p|1| 1|1", ReasonStay},
+		{"a space inside a stay", "p|1|1 1|1", ReasonStay},
 		{"an exponent without digits", "p|1|1e|1", ReasonStay},
 		{"an exponent with a fraction", "p|1|1e1.5|1", ReasonStay},
 		{"a negative stay", "p|1|-0.1|1", ReasonStayRange},
 		{"a stay above the limit", "p|1|1000000.000000001|1", ReasonStayRange},
 		{"a stay with a huge exponent", "p|1|1e999999999999|1", ReasonStayRange},
 		{"a like of two", "p|1|1|2", ReasonLike},
-		{"a like with a plus", "p|1|1|+1", ReasonLike},
-		{"a trailing newline", "p|1|1|1\n", ReasonLike},
+		{"almost a like", "p|1|1|1.00000000001", ReasonLike},
+		{"a second line", "p|1|1|1\n1", ReasonLike},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			m, err := Parse([]byte(c.line))
@@ -83,7 +83,7 @@ func TestParse_ReportsReason(t *testing.T) {
 	}
 }
 
-// FuzzParse compares Parse with a slow but obviously correct reference parser.
+// FuzzParse compares ParseStrict with a slow but obviously correct reference parser.
 func FuzzParse(f *testing.F) {
 	for _, seed := range []string{
 		"page37|5|1.5119122|-1", "p|1|4.5E-4|1", "p|1|0.0000000015|0", "p|1|1e6|0",
@@ -93,7 +93,7 @@ func FuzzParse(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, line []byte) {
 		want, ok := slowParse(string(line))
-		got, err := Parse(line)
+		got, err := ParseStrict(line)
 		if ok != (err == nil) {
 			t.Fatalf("Parse(%q): error %v, want good: %v", line, err, ok)
 		}
@@ -129,5 +129,19 @@ func TestParse_DoesNotAllocate(t *testing.T) {
 	line := []byte("page37|5|1.5119122E-3|-1")
 	if n := testing.AllocsPerRun(1000, func() { _, _ = Parse(line) }); n != 0 {
 		t.Errorf("Parse(%q) allocates %v times, want 0", line, n)
+	}
+}
+
+func TestParse_AcceptsArticleForms(t *testing.T) {
+	const want = "p 1 500000000 1"
+	for _, line := range []string{
+		"p|1|0.5|1\n", "p|1|0.5|1\r", "p|1|0.5|1\r\n", "p| 1 |\t0.5 | 1", "p|1.0|0.5|1.0", "p|+1|+.5|+1", "p|10e-1|0.5|0.1E1", "\ufeffp|1|0.5|1",
+	} {
+		if m, err := Parse([]byte(line)); err != nil || describe(m) != want {
+			t.Errorf("Parse(%q): got %s and %v, want %s", line, describe(m), err, want)
+		}
+		if m, _ := ParseStrict([]byte(line)); describe(m) == want {
+			t.Errorf("ParseStrict(%q): got %s, want an error or another page", line, want)
+		}
 	}
 }

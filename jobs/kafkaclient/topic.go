@@ -181,3 +181,18 @@ func (t *Topic) fill(m *sarama.TopicMetadata) error {
 	slices.Sort(t.Partitions)
 	return nil
 }
+
+// AwaitOffset is like [sarama.Client.GetOffset], but retries for up to AwaitLimit while the partition has no leader.
+func AwaitOffset(ctx context.Context, client sarama.Client, topic string, partition int32, at int64) (int64, error) {
+	ctx, cancel := context.WithTimeout(ctx, AwaitLimit)
+	defer cancel()
+	for attempt := 1; ; attempt++ {
+		offset, err := client.GetOffset(topic, partition, at)
+		if err == nil {
+			return offset, nil
+		}
+		if Pause(ctx, attempt) != nil {
+			return 0, fmt.Errorf("list offsets of %s-%d: %w: %w", topic, partition, err, ctx.Err())
+		}
+	}
+}

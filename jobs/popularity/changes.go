@@ -94,6 +94,8 @@ func (l *Ledger) publish(partition int32) publication {
 				FirstOffset: shard.position.First, NextOffset: shard.position.Next,
 			},
 			From: c.from, Pages: len(shard.sums), Changes: len(pages), Total: shard.total,
+			Grammar: shard.position.Grammar, GrammarFrom: shard.position.GrammarFrom, Writer: l.identity.Writer,
+			LeaderEpoch: shard.position.LeaderEpoch, Latest: shard.position.Latest, Rejected: shard.position.Rejected,
 		},
 		names: shard.names,
 		pages: pages,

@@ -7,6 +7,7 @@ import (
 	"io"
 	"log/slog"
 	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -46,6 +47,9 @@ type engine struct {
 	queries        chan func(context.Context)
 	rankings       map[string]*rankResult // rankings by view name, from this interval or still in progress
 	others         remotePartitions
+	writers        *writerWatch
+	// publishFrom is [startup.publishFrom].
+	publishFrom map[int32]int64
 	// delivering tracks the running delivery goroutines.
 	delivering sync.WaitGroup
 }
@@ -99,6 +103,7 @@ func (e *engine) run(ctx context.Context, progress *Progress) error {
 		topic := make(chan []int32)
 		reading.Go(func() error { return e.watch(readingCtx, topic) })
 		reading.Go(func() error { return e.watchOthers(readingCtx) })
+		reading.Go(func() error { return e.writers.run(readingCtx) })
 		failed = e.tickUntil(readingCtx, reading, topic)
 	}
 	if failed != nil {
@@ -244,6 +249,9 @@ func (e *engine) offerSnapshots(now time.Time) {
 
 // publications returns a publication for each partition with unpublished changes.
 func (e *engine) publications() (all []publication) {
+	if e.catchingUp() {
+		return nil
+	}
 	for _, partition := range e.ledger.Partitions() {
 		if e.ledger.HasUnpublished(partition) {
 			p := e.ledger.publish(partition)
@@ -252,6 +260,12 @@ func (e *engine) publications() (all []publication) {
 		}
 	}
 	return all
+}
+
+// catchingUp reports whether the published totals are ahead of the state. They stay in the topic until then, because the records in
+// between could still expire.
+func (e *engine) catchingUp() bool {
+	return slices.ContainsFunc(e.ledger.Partitions(), func(p int32) bool { return e.ledger.Position(p).Next < e.publishFrom[p] })
 }
 
 // shared returns the store as a Ranker if other instances own some of the partitions. Only the store then has

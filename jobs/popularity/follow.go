@@ -11,6 +11,7 @@ import (
 	"weir/jobs/fetch"
 	"weir/jobs/kafkaclient"
 	"weir/jobs/popularity/request"
+	"weir/jobs/popularity/store"
 )
 
 const (
@@ -169,7 +170,7 @@ func unlessStopped(ctx context.Context, err error) error {
 }
 
 // watch polls the topic's metadata and sends the partition list whenever it changes. It returns an error if the
-// topic has been replaced.
+// topic or the snapshot topic has been replaced.
 func (e *engine) watch(ctx context.Context, partitions chan<- []int32) error {
 	ticker := time.NewTicker(watchInterval)
 	defer ticker.Stop()
@@ -186,6 +187,9 @@ func (e *engine) watch(ctx context.Context, partitions chan<- []int32) error {
 		}
 		if err := checkSameTopic(e.ledger.identity, topic); err != nil {
 			return err
+		}
+		if snapshots, err := kafkaclient.Describe(e.client, e.settings.SnapshotTopic); err == nil && snapshots.ID != "" && snapshots.ID != e.ledger.identity.SnapshotTopicID {
+			return &store.LostError{Reason: "topic " + snapshots.Name + " was recreated, so all totals must be published again"}
 		}
 		if slices.Equal(topic.Partitions, known) {
 			continue

@@ -30,6 +30,7 @@ type Ledger struct {
 	store    store.Store
 	identity store.Identity
 	keep     Retention
+	hidden   store.Hidden
 	now      func() time.Time
 	shards   map[int32]*Shard
 	// pages indexes the pages of all partitions, and totals holds their combined totals as of the last commit.
@@ -223,6 +224,7 @@ func (l *Ledger) merge(change store.Commit, shard *Shard, d *delta) error {
 	l.waitingBytes.Add(d.letterBytes)
 	p := &shard.position
 	p.Next, p.LeaderEpoch, p.Latest = d.next, d.leaderEpoch, d.latest
+	p.Rejected += int64(len(d.letters))
 	p.Pages = int64(len(shard.sums))
 	p.MinutesFrom, p.QuartersFrom, p.HoursFrom = shard.seriesFor(store.Minute).from, shard.seriesFor(store.Quarter).from, shard.seriesFor(store.Hour).from
 	shard.storedPublished, shard.announced = p.Published, p.Announced

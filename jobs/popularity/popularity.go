@@ -14,16 +14,29 @@
 // from the beginning. On SIGTERM the calculator commits, prints and publishes its results, and exits with code
 // 0. If the disk is full or fails, the process exits and resumes from its last commit when restarted.
 //
+// # Resuming from the snapshot topic
+//
+// A calculator without a state takes the totals from its snapshot topic. They must belong to the same input topic and add up to
+// their markers, and the records after the markers must still be retained. Totals by minute and hour are recounted from the
+// retained records, and a view that may omit expired visits says so. Dead letters that the lost state had not sent yet are lost.
+//
+// An older state, such as a backup, recounts up to the published totals and then replaces them. If those records have expired, it
+// takes the published totals instead.
+//
+// The first marker of a resumed state fences the previous calculator, which exits. A calculator that cannot be fenced, such as an older
+// version, must be stopped first. Its markers are detected, and all totals are published again after it has stopped.
+//
 // # Fatal errors
 //
 // The calculator exits with an error and a recovery hint in these cases:
 //
-//   - The state is missing but the consumer group has committed offsets. Use --rebuild to recount the records
-//     that the topic still holds.
+//   - The state is missing, and the snapshot topic cannot prove the totals. Use --rebuild to recount the records
+//     that the input topic still holds.
+//   - A calculator with another state is publishing to the snapshot topic.
 //   - The next offset is out of range, or the log was truncated below the counted offset (detected with Kafka
 //     2.7 and later).
 //   - The state belongs to another topic or to a deleted topic of the same name, or has an older format.
-//   - The files of the state are damaged.
+//   - The files of the state are damaged. Use --from-snapshots to replace them.
 //   - Another process is using the state directory.
 //   - A total overflows.
 //
@@ -174,6 +187,7 @@ func (c *calculator) count(ctx context.Context) (err error) {
 	c.engine.Store(nil)
 	c.progress.Store(new(Progress))
 	c.settings.Rebuild = c.settings.Rebuild || request.Pending(".", request.Rebuild)
+	c.settings.FromSnapshots = c.settings.FromSnapshots || request.Pending(".", request.FromSnapshots)
 	s := c.settings
 	topic, err := kafkaclient.AwaitDescription(ctx, c.client, s.Topic)
 	if err != nil {
@@ -183,32 +197,28 @@ func (c *calculator) count(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	state, err := c.open(ctx)
-	if err != nil {
-		return err
-	}
-	defer func() {
-		closing, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
-		defer cancel()
-		err = errors.Join(err, state.Close(closing))
-	}()
 	g := group{c.client, s.Group, s.Topic}
-	identity, err := initState(ctx, state, topic, snapshots, g, s.Rebuild, c.log)
-	if err != nil {
-		return err
+	start := &startup{settings: s, input: topic, snapshots: snapshots, group: g, log: c.log, open: c.open}
+	defer func() { err = errors.Join(err, start.close(ctx)) }()
+	if err = start.run(ctx); err == nil || errors.As(err, new(*RefusalError)) { // a refused request must not block the existing state
+		c.settings.Rebuild, c.settings.FromSnapshots = false, false // do not rebuild again when starting over
+		err = errors.Join(err, request.Done(".", request.Rebuild), request.Done(".", request.FromSnapshots))
 	}
-	c.settings.Rebuild = false // do not rebuild again when starting over
-	if err := request.Done(".", request.Rebuild); err != nil {
+	if err != nil {
 		return err
 	}
 	out, err := awaitPublisher(ctx, s)
 	if err != nil {
 		return err
 	}
-	if owner, shared := state.(store.Owner); shared && !s.Version.IsLegacy() {
-		out.fence = newFence(c.client, s.SnapshotTopic, owner, c.log)
+	writers := start.newWriterWatch()
+	if !s.Version.IsLegacy() {
+		out.fence = newFence(c.client, s.SnapshotTopic, writers, c.log)
 	}
-	e := newEngine(s, topic.Partitions, c.client, NewLedger(state, identity, s.Retention, time.Now), out, g, c.meters, c.stdout, c.log)
+	ledger := NewLedger(start.state, start.identity, s.Retention, time.Now)
+	ledger.hidden = s.Hidden
+	e := newEngine(s, topic.Partitions, c.client, ledger, out, g, c.meters, c.stdout, c.log)
+	e.writers, e.publishFrom = writers, start.publishFrom
 	defer func() {
 		closed, closeErr := callWithTimeout(closeTimeout, e.close)
 		if !closed {
@@ -217,7 +227,8 @@ func (c *calculator) count(ctx context.Context) (err error) {
 		err = errors.Join(err, closeErr)
 	}()
 	c.engine.Store(e)
-	return e.run(ctx, c.progress.Load())
+	err = e.run(ctx, c.progress.Load())
+	return errors.Join(err, writers.record(context.WithoutCancel(ctx), start.state))
 }
 
 // closeTimeout limits two shutdown steps. Releasing partitions can be abandoned because the lease expires
@@ -225,10 +236,10 @@ func (c *calculator) count(ctx context.Context) (err error) {
 // blocks forever on messages that it lost track of when a broker died.
 const closeTimeout = 5 * time.Second
 
-func (c *calculator) open(ctx context.Context) (store.Store, error) {
+func (c *calculator) open(ctx context.Context, replace bool) (store.Store, error) {
 	s := c.settings
 	if s.Store == "" {
-		return disk.Open(s.StateDir, s.Rebuild, c.log)
+		return disk.Open(s.StateDir, replace, c.log)
 	}
 	if s.Instance == "" {
 		host, err := os.Hostname()
@@ -237,10 +248,15 @@ func (c *calculator) open(ctx context.Context) (store.Store, error) {
 		}
 		c.settings.Instance = fmt.Sprintf("%s-%08x", host, rand.Uint32())
 	}
-	state, err := postgres.Open(ctx, s.Store, c.settings.Instance, s.Rebuild)
+	location, err := withPassword(s.Store, os.Getenv("CREDENTIALS_DIRECTORY"))
 	if err != nil {
 		return nil, err
 	}
+	state, err := postgres.Open(ctx, location, c.settings.Instance, replace)
+	if err != nil {
+		return nil, err
+	}
+	state.Hidden = s.Hidden
 	if err := state.SetWeights(ctx, s.Weights); err != nil {
 		c.log.Warn("failed to store the weights; the weir_popularity view may be empty or use outdated weights", "error", err)
 	}

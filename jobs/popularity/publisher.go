@@ -29,7 +29,7 @@ type publisher struct {
 	// mu guards verified, the set of partitions whose pending dead letters are known to be unsent.
 	mu       sync.Mutex
 	verified map[int32]bool
-	// fence is nil if the store is not shared or the brokers do not support fencing.
+	// fence is nil if the brokers do not support fencing.
 	fence *fence
 }
 
@@ -107,7 +107,8 @@ func (inputPartitioner) RequiresConsistency() bool { return true }
 // newTop converts a ranking and the offsets that it is based on to the published form.
 func (l *Ledger) newTop(now time.Time, top []Ranked, offsets map[int32]int64, s Settings) snapshot.Top {
 	t := snapshot.Top{
-		Topic: l.identity.Topic, State: l.identity.Published(), Time: now.UnixMilli(), Weights: s.Weights.String(), WindowSeconds: int64(s.Window / time.Second),
+		Topic: l.identity.Topic, State: l.identity.Published(), Writer: l.identity.Writer,
+		Time: now.UnixMilli(), Weights: s.Weights.String(), WindowSeconds: int64(s.Window / time.Second),
 		Offsets: offsets, Pages: make([]snapshot.Ranked, len(top)),
 	}
 	clicks, stay, likes := s.Weights.Parts()

@@ -65,6 +65,7 @@ func (l *Ledger) kept() (k store.Kept) {
 		k.Add(store.Position{
 			Latest: shard.position.Latest, MinutesFrom: shard.seriesFor(store.Minute).from,
 			QuartersFrom: shard.seriesFor(store.Quarter).from, HoursFrom: shard.seriesFor(store.Hour).from,
+			IncompleteUntil: shard.position.IncompleteUntil, Rejected: shard.position.Rejected,
 		})
 	}
 	return k

@@ -11,6 +11,7 @@ import (
 	"weir/jobs/internal/program"
 	"weir/jobs/kafkaclient"
 	"weir/jobs/popularity/request"
+	"weir/jobs/popularity/store"
 	"weir/jobs/popularity/view"
 	"weir/jobs/popularity/web"
 )
@@ -55,6 +56,10 @@ type Settings struct {
 	Frames   string
 	// Rebuild discards the existing state and recounts from the start of the log.
 	Rebuild bool
+	// FromSnapshots replaces the existing state with the published totals. It takes precedence over Rebuild.
+	FromSnapshots bool
+	// Hidden selects the pages that rankings omit.
+	Hidden store.Hidden
 }
 
 // flags registers the command-line flags. The returned function parses and validates their values and returns
@@ -83,10 +88,15 @@ func (s *Settings) flags(f *program.Flags) (check func() error) {
 	f.StringVar(&s.HTTPAddress, "http-address", "", "additional `host:port` on which to serve the web page to other hosts")
 	f.StringVar(&s.HTTPAccess, "http-access", "", "access `mode` for --http-address: public (no authentication) or token (requires a token or a sign-in link)")
 	f.StringVar(&s.HTTPTokenFile, "http-token-file", request.TokenFile, "access token `file`, created if it does not exist; $"+TokenVariable+" takes precedence")
-	link := f.String("page-link", "", "URL `pattern` for links to ranked pages, such as https://forum.example/read?id={page}")
+	link := f.String("page-link", "", "URL `pattern` for links to ranked pages, such as https://forum.example/read?id={page}, or https://forum.example{path} if page ids are URL paths")
+	hide := f.String("hide", "", "space-separated `patterns` of pages that are counted but not ranked, such as /admin/*; only * is special")
 	frames := f.String("embed-in", "", "space-separated `origins` that may embed /embed in a frame, such as https://forum.example")
 	f.BoolVar(&s.Rebuild, "rebuild", false, "replace the existing state and recount from the start of the log; for one-off runs only, not for unit files")
-	return func() error {
+	f.BoolVar(&s.FromSnapshots, "from-snapshots", false, "replace the existing state with the totals in the snapshot topic; for one-off runs only")
+	return func() (err error) {
+		if s.Hidden, err = store.ParseHidden(*hide); err != nil {
+			return fmt.Errorf("invalid --hide %q: %w", *hide, err)
+		}
 		if err := s.read(*bootstrap, *version, *weights); err != nil {
 			return err
 		}

@@ -120,6 +120,9 @@ func (d *delta) reset(next, latest int64, floor int32) {
 }
 
 func newShard(partition int32, position store.Position, keep Retention, now func() time.Time, commitNow chan<- struct{}) *Shard {
+	if position.Grammar == 0 { // the first commit stores the offset
+		position.Grammar, position.GrammarFrom = behavior.Grammar, position.Next
+	}
 	s := &Shard{
 		partition: partition, position: position, storedPublished: position.Published, announced: position.Announced,
 		index: newIndex(position.Pages), changes: newChanges(position),
@@ -307,7 +310,7 @@ func (s *Shard) parseRecord(record *fetch.Record) error {
 		return nil
 	}
 	s.delta.records++
-	message, err := behavior.Parse(record.Value)
+	message, err := parserAt(record.Offset, s.position.GrammarFrom)(record.Value)
 	if err != nil {
 		return s.addDeadLetter(record, err)
 	}
@@ -315,6 +318,14 @@ func (s *Shard) parseRecord(record *fetch.Record) error {
 	r.all[r.n], r.pages[r.n], r.buckets[r.n] = message, message.Page, s.bucket(record.Time)
 	r.n++
 	return nil
+}
+
+// parserAt returns the parser of the grammar that applies at an offset.
+func parserAt(offset, grammarFrom int64) func([]byte) (behavior.Message, error) {
+	if offset < grammarFrom {
+		return behavior.ParseStrict
+	}
+	return behavior.Parse
 }
 
 // count adds the buffered messages to the delta.

@@ -83,6 +83,9 @@ func (e *engine) sparkStanding(ctx context.Context, top *snapshot.Top) (web.Stan
 	}
 	r := rankResult{ranking: store.Ranking{Offsets: top.Offsets}, committed: time.UnixMilli(top.Time)}
 	for _, p := range top.Pages {
+		if e.settings.Hidden.Has([]byte(p.Page)) {
+			continue
+		}
 		r.ranking.Pages = append(r.ranking.Pages, store.Scored{
 			Page: p.Page, Popularity: parsePopularity(p.Popularity), Clicks: parsePopularity(p.Clicks), Stay: parsePopularity(p.Stay), Likes: parsePopularity(p.Likes),
 		})

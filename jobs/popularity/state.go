@@ -13,6 +13,8 @@ import (
 
 	"weir/jobs/kafkaclient"
 	"weir/jobs/popularity/request"
+	"weir/jobs/popularity/snapshot"
+	"weir/jobs/popularity/snapshotlog"
 	"weir/jobs/popularity/store"
 )
 
@@ -24,44 +26,226 @@ type RefusalError struct {
 
 func (e *RefusalError) Error() string { return e.Reason + "; " + e.Hint }
 
-// initState prepares the store for counting. It writes the identity and start offsets of a new state, or
-// validates an existing state against the topic.
-func initState(ctx context.Context, s store.Store, topic, snapshots kafkaclient.Topic, g group, rebuild bool, log *slog.Logger) (store.Identity, error) {
-	identity, found, err := s.Identity(ctx)
+// startup opens a state, and reconciles it with the input topic, the snapshot topic and the group's offsets.
+type startup struct {
+	settings         Settings
+	input, snapshots kafkaclient.Topic
+	group            group
+	log              *slog.Logger
+	open             func(ctx context.Context, replace bool) (store.Store, error)
+
+	// state is nil while no store is open.
+	state    store.Store
+	identity store.Identity
+	// markers holds the snapshot topic's last markers before the offsets in ends. Both are nil if the topic could not be read.
+	markers snapshotlog.Markers
+	ends    snapshotlog.Offsets
+	// publishFrom holds the offsets that an older state must reach before it replaces the published totals.
+	publishFrom map[int32]int64
+}
+
+func (s *startup) snapshotLog() snapshotlog.Log {
+	return snapshotlog.Log{Client: s.group.client, Topic: s.snapshots.Name}
+}
+
+// run prepares s.state for counting. The caller must call close, even after an error.
+func (s *startup) run(ctx context.Context) (err error) {
+	if s.settings.FromSnapshots {
+		return s.resume(ctx, true)
+	}
+	if err := s.reopen(ctx, s.settings.Rebuild); err != nil {
+		return err
+	}
+	var found bool
+	if s.identity, found, err = s.state.Identity(ctx); err != nil {
+		return err
+	}
+	if err := s.readMarkers(ctx, !found && !s.settings.Rebuild); err != nil {
+		return err
+	}
+	published := slices.Collect(maps.Values(s.markers.Of(s.input)))
+	switch {
+	case found:
+		return s.reconcile(ctx)
+	case s.settings.Rebuild || len(published) == 0:
+		return s.begin(ctx)
+	case slices.ContainsFunc(published, func(m snapshot.Marker) bool { return m.Grammar == 0 }): // older versions cannot be fenced
+		if err := s.checkNoOtherWriter(ctx); err != nil {
+			return err
+		}
+	}
+	return s.resume(ctx, false)
+}
+
+// readMarkers reads the last markers. Unless they are required, counting does not wait for an unavailable snapshot topic.
+func (s *startup) readMarkers(ctx context.Context, required bool) (err error) {
+	limit := tryCommittedTimeout
+	if required {
+		limit = resumeTimeout
+	}
+	reading, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	if s.markers, s.ends, err = s.snapshotLog().Markers(reading, s.input.Partitions); err == nil || required {
+		return err
+	}
+	s.log.Warn("cannot compare the state with the published totals", "error", err)
+	return ctx.Err()
+}
+
+func (s *startup) reopen(ctx context.Context, replace bool) error {
+	if err := s.close(ctx); err != nil {
+		return err
+	}
+	state, err := s.open(ctx, replace)
+	if err == nil {
+		s.state = state
+	}
+	return err
+}
+
+func (s *startup) close(ctx context.Context) (err error) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
+	defer cancel()
+	if s.state != nil {
+		err, s.state = s.state.Close(ctx), nil
+	}
+	return err
+}
+
+func (s *startup) newIdentity() store.Identity {
+	return store.Identity{
+		Format: store.Format, State: store.StateAfter(s.markers.State(), time.Now()),
+		ClusterID: s.input.ClusterID, Topic: s.input.Name, TopicID: s.input.ID, SnapshotTopicID: s.snapshots.ID,
+	}
+}
+
+// begin creates a state without totals.
+func (s *startup) begin(ctx context.Context) error {
+	positions, err := firstPositions(ctx, s.input, s.group, s.settings.Rebuild)
 	if err != nil {
-		return identity, err
+		return err
 	}
-	var positions map[int32]store.Position
-	var mirrored map[int32]int64
-	if found {
-		// Read the group's offsets before the stored positions. Other instances keep advancing both, so the
-		// reverse order could look like a restore.
-		mirrored = g.tryCommitted(ctx, topic.Partitions)
-		positions, err = lastPositions(ctx, s, &identity, topic, snapshots, mirrored)
-	} else {
-		identity = store.Identity{
-			Format: store.Format, State: store.NewState(time.Now()),
-			ClusterID: topic.ClusterID, Topic: topic.Name, TopicID: topic.ID,
+	s.identity = s.newIdentity()
+	return s.state.Begin(ctx, s.identity, positions)
+}
+
+// resume creates a state from the published totals. An existing state is replaced only after they have been proved.
+func (s *startup) resume(ctx context.Context, replace bool) error {
+	resumed, err := s.readPublished(ctx)
+	if err == nil && replace {
+		err = s.reopen(ctx, true)
+	}
+	if err != nil {
+		return err
+	}
+	positions := map[int32]store.Position{}
+	for partition, one := range resumed.partitions {
+		positions[partition] = one.position
+	}
+	s.rewindGroup(ctx, positions)
+	if err := resumed.create(ctx, s.state); err != nil {
+		return err
+	}
+	s.identity, s.publishFrom = resumed.identity, nil
+	s.log.Info("resumed from the published totals", "topic", s.snapshots.Name, "id", s.identity.Published())
+	return nil
+}
+
+// reconcile validates an existing state. All its totals are published again if the snapshot topic was recreated, or holds totals that
+// this state did not publish. If those totals include visits that this state can no longer count, they replace it instead.
+func (s *startup) reconcile(ctx context.Context) error {
+	// Read the group's offsets before the stored positions. Other instances keep advancing both, so the
+	// reverse order could look like a restore.
+	mirrored := s.group.tryCommitted(ctx, s.input.Partitions)
+	positions, err := storedPositions(ctx, s.state, s.identity, s.input)
+	if errors.As(err, new(*RefusalError)) && s.identity.Format == store.Format && s.identity.Topic == s.input.Name && s.markers.Of(s.input).State() > s.identity.Published() {
+		// The input topic was recreated, and a later state has counted the new one.
+		if err := s.checkNoOtherWriter(ctx); err != nil {
+			return err
 		}
-		positions, err = firstPositions(ctx, topic, g, rebuild)
+		return s.resume(ctx, true)
 	}
-	if err != nil || found && positions == nil {
-		return identity, err
+	if err != nil {
+		return err
 	}
-	identity.SnapshotTopicID = snapshots.ID
-	if err := s.Begin(ctx, identity, positions); err != nil {
-		return identity, fmt.Errorf("write state identity: %w", err)
-	}
-	if restored(positions, mirrored) {
-		log.Warn("state is behind the group's committed offsets; assuming it was restored from a backup and republishing it under a new id",
-			"group", g.name, "id", identity.Published())
-		next := map[int32]int64{}
-		for partition, position := range positions {
-			next[partition] = position.Next
+	overwritten := s.overwritten(positions)
+	if overwritten {
+		if err := s.checkNoOtherWriter(ctx); err != nil {
+			return err
 		}
-		_ = g.mirror(ctx, next) // if this fails, the next start detects the restore again and republishes everything
 	}
-	return identity, nil
+	switch expired, err := s.planCatchUp(ctx, positions); {
+	case err != nil:
+		return err
+	case expired:
+		return s.resume(ctx, true)
+	case overwritten || restored(positions, mirrored) || s.behindOwnMarker(positions):
+		s.identity.PublishedAs = store.StateAfter(max(s.markers.State(), s.identity.Published(), s.identity.OverwrittenBy), time.Now())
+		s.log.Warn("the state was restored from a backup, or another calculator has published; republishing it under a new id", "id", s.identity.Published())
+	case s.identity.SnapshotTopicID == s.snapshots.ID:
+		return nil
+	}
+	return s.republish(ctx, positions)
+}
+
+// overwritten reports whether a calculator with another state has published since this one.
+func (s *startup) overwritten(positions map[int32]store.Position) bool {
+	for partition, m := range s.markers {
+		if order := compareWriter(m.State, m.Writer, s.identity); order > 0 || order < 0 && positions[partition].Announced {
+			return true
+		}
+	}
+	return s.identity.OverwrittenBy != ""
+}
+
+// behindOwnMarker detects a restore even if the group's offsets have expired.
+func (s *startup) behindOwnMarker(positions map[int32]store.Position) bool {
+	for partition, m := range s.markers {
+		if compareWriter(m.State, m.Writer, s.identity) == 0 && m.NextOffset > positions[partition].Next {
+			return true
+		}
+	}
+	return false
+}
+
+// planCatchUp sets s.publishFrom, and reports whether records between the state and the published totals have expired.
+func (s *startup) planCatchUp(ctx context.Context, positions map[int32]store.Position) (expired bool, err error) {
+	s.publishFrom = map[int32]int64{}
+	for partition, m := range s.markers.Of(s.input) {
+		rebuilt := s.identity.PublishedAs == "" && m.State < s.identity.State // the operator has discarded these totals
+		if rebuilt || m.NextOffset <= positions[partition].Next || !slices.Contains(s.input.Partitions, partition) {
+			continue
+		}
+		in, err := s.inputLog(ctx, partition)
+		if err != nil {
+			return false, err
+		}
+		s.publishFrom[partition], expired = min(m.NextOffset, in.end), expired || positions[partition].Next < in.start
+	}
+	return expired, nil
+}
+
+// republish marks all totals as unpublished.
+func (s *startup) republish(ctx context.Context, positions map[int32]store.Position) error {
+	for partition, position := range positions {
+		position.Published, position.Announced = position.First, false
+		positions[partition] = position
+	}
+	s.identity.SnapshotTopicID, s.identity.OverwrittenBy = s.snapshots.ID, ""
+	if err := s.state.Begin(ctx, s.identity, positions); err != nil {
+		return fmt.Errorf("write state identity: %w", err)
+	}
+	s.rewindGroup(ctx, positions)
+	return nil
+}
+
+// rewindGroup commits the positions to the group. If that fails, the next start may detect a restore and republish everything.
+func (s *startup) rewindGroup(ctx context.Context, positions map[int32]store.Position) {
+	next := map[int32]int64{}
+	for partition, position := range positions {
+		next[partition] = position.Next
+	}
+	_ = s.group.mirror(ctx, next)
 }
 
 // restored reports whether the group's committed offsets are ahead of the stored positions, which means that
@@ -76,37 +260,22 @@ func restored(positions map[int32]store.Position, mirrored map[int32]int64) bool
 	return false
 }
 
-// lastPositions validates an existing state. It returns reset positions if everything must be republished, and
-// nil otherwise. Republishing is needed if the snapshot topic was recreated, or if its contents are newer than
-// the state; in the second case the state is published under a new ID.
-func lastPositions(ctx context.Context, s store.Store, identity *store.Identity, topic, snapshots kafkaclient.Topic, mirrored map[int32]int64) (map[int32]store.Position, error) {
+// storedPositions returns the positions of an existing state, or a *RefusalError if it does not fit this program or the topic.
+func storedPositions(ctx context.Context, s store.Store, identity store.Identity, topic kafkaclient.Topic) (map[int32]store.Position, error) {
 	if identity.Format != store.Format {
 		return nil, &RefusalError{
 			fmt.Sprintf("unsupported state format %d (expected %d)", identity.Format, store.Format),
 			"use the version that wrote the state, or " + request.RebuildAdvice,
 		}
 	}
-	if err := checkSameTopic(*identity, topic); err != nil {
+	if err := checkSameTopic(identity, topic); err != nil {
 		return nil, err
 	}
 	positions, err := s.Positions(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if err := checkPartitions(positions, topic); err != nil {
-		return nil, err
-	}
-	switch {
-	case restored(positions, mirrored):
-		identity.PublishedAs = store.NewState(time.Now())
-	case identity.SnapshotTopicID == snapshots.ID:
-		return nil, nil
-	}
-	for partition, position := range positions {
-		position.Published, position.Announced = position.First, false
-		positions[partition] = position
-	}
-	return positions, nil
+	return positions, checkPartitions(positions, topic)
 }
 
 // checkSameTopic returns a *RefusalError if the state belongs to a different topic. An ID is only compared if
@@ -155,9 +324,9 @@ func firstPositions(ctx context.Context, topic kafkaclient.Topic, g group, rebui
 	}
 	positions := map[int32]store.Position{}
 	for _, partition := range topic.Partitions {
-		start, err := logStart(ctx, g.client, topic.Name, partition)
+		start, err := kafkaclient.AwaitOffset(ctx, g.client, topic.Name, partition, sarama.OffsetOldest)
 		if err != nil {
-			return nil, fmt.Errorf("topic %s partition %d: get log start offset: %w", topic.Name, partition, err)
+			return nil, err
 		}
 		positions[partition] = store.Position{First: start, Next: start, Published: start}
 	}
@@ -167,24 +336,8 @@ func firstPositions(ctx context.Context, topic kafkaclient.Topic, g group, rebui
 func lostStateError(g group, committed map[int32]int64) error {
 	partition := slices.Min(slices.Collect(maps.Keys(committed)))
 	return &RefusalError{
-		fmt.Sprintf("the state is missing, but group %s has committed offsets for topic %s (partition %d, offset %d)",
+		fmt.Sprintf("the state is missing and no totals are published, but group %s has committed offsets for topic %s (partition %d, offset %d)",
 			g.name, g.topic, partition, committed[partition]),
-		"set --state-dir to the previous state directory, or " + request.RebuildAdvice,
-	}
-}
-
-// logStart returns the log start offset of a partition, retrying for up to AwaitLimit while the partition has
-// no leader.
-func logStart(ctx context.Context, client sarama.Client, topic string, partition int32) (int64, error) {
-	ctx, cancel := context.WithTimeout(ctx, kafkaclient.AwaitLimit)
-	defer cancel()
-	for attempt := 1; ; attempt++ {
-		start, err := client.GetOffset(topic, partition, sarama.OffsetOldest)
-		if err == nil {
-			return start, nil
-		}
-		if kafkaclient.Pause(ctx, attempt) != nil {
-			return 0, errors.Join(err, ctx.Err())
-		}
+		request.RestoreAdvice,
 	}
 }

@@ -35,7 +35,7 @@ func mockGroup(t *testing.T, offset int64) (group, *sarama.MockBroker) {
 	return group{client, "g", "t"}, b
 }
 
-func TestInitState_RestoredStateIsPublishedUnderNewID(t *testing.T) {
+func TestReconcile_RestoredStateIsPublishedUnderNewID(t *testing.T) {
 	topic, snapshots := kafkaclient.Topic{Name: "t", Partitions: []int32{0}}, kafkaclient.Topic{Name: "s", ID: "s"}
 	position := store.Position{Epoch: 4, First: 1, Next: 9, Published: 9, Announced: true}
 	for _, c := range []struct {
@@ -54,7 +54,9 @@ func TestInitState_RestoredStateIsPublishedUnderNewID(t *testing.T) {
 				t.Fatal(err)
 			}
 			g, b := mockGroup(t, c.mirrored)
-			id, err := initState(t.Context(), s, topic, snapshots, g, false, discardLogger())
+			start := &startup{input: topic, snapshots: snapshots, group: g, log: discardLogger(), state: s, identity: was}
+			err = start.reconcile(t.Context())
+			id := start.identity
 			positions, problem := s.Positions(t.Context())
 			if err := errors.Join(err, problem); err != nil {
 				t.Fatal(err)

@@ -45,7 +45,7 @@ func (l *Ledger) Top(k int, weights behavior.Weights, window time.Duration) ([]R
 	return ranked, nil
 }
 
-// highest returns the k most popular pages in order, skipping those for which the callback returns false.
+// highest returns the k most popular pages in order, skipping hidden pages and those for which the callback returns false.
 func (l *Ledger) highest(k int, popularity func(id int) (p behavior.Popularity, counts bool)) []candidate {
 	k = min(k, len(l.totals))
 	top := make([]candidate, 0, 2*k)
@@ -53,7 +53,7 @@ func (l *Ledger) highest(k int, popularity func(id int) (p behavior.Popularity, 
 	for id := range l.totals {
 		p, counts := popularity(id)
 		c := candidate{uint32(id), l.pages.names.of(uint32(id)), p}
-		if !counts || sorted && compareCandidates(top[k-1], c) < 0 {
+		if !counts || sorted && compareCandidates(top[k-1], c) < 0 || l.hidden.Has(c.page) {
 			continue
 		}
 		if top = append(top, c); len(top) == 2*k {

@@ -1,17 +1,20 @@
 package popularity
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/IBM/sarama"
 
 	"weir/jobs/fetch"
 	"weir/jobs/fetch/fetchtest"
 	"weir/jobs/popularity/snapshot"
+	"weir/jobs/popularity/store"
 )
 
 func TestTop_ReturnsPrefixOfFullRankingForAnyK(t *testing.T) {
@@ -73,5 +76,31 @@ func TestApply_IgnoresInputTombstones(t *testing.T) {
 	}
 	if done.Records != 3 || bad != 1 || l.waiting.Load() != 1 || l.Position(0).Next != 4 || l.Pages() != 2 {
 		t.Errorf("%+v, %d letters, up to %d, %d pages; want two messages, and the empty one bad", done, l.waiting.Load(), l.Position(0).Next, l.Pages())
+	}
+}
+
+func TestTop_OmitsHiddenPages(t *testing.T) {
+	i := &instance{name: "a", url: server.URL(t)}
+	i.start(t)
+	defer i.state.Close(t.Context())
+	hidden, err := store.ParseHidden("/admin/* /a.php?id=1")
+	if err := errors.Join(err, i.share(t.Context(), []int32{0})); err != nil {
+		t.Fatal(err)
+	}
+	l := i.ledger
+	l.hidden, i.state.Hidden = hidden, hidden
+	apply(t, l, 0, chunkOf(t, 0, "/admin/x/y|9|0|0", "/a.php?id=1|8|0|0", "/a.php?id=12|7|0|0"))
+	commit(t, l)
+	if got := top(t, l, 1, 0); len(got) != 1 || got[0].Page != "/a.php?id=12" || l.publish(0).marker.Pages != 3 {
+		t.Errorf("got %v, want /a.php?id=12, and all pages published", got)
+	}
+	for _, window := range []time.Duration{0, time.Hour} {
+		if got, _, err := topOf(t.Context(), i.state, 1, testWeights, testKeep, window); err != nil || len(got) != 1 || got[0].Page != "/a.php?id=12" {
+			t.Errorf("PostgreSQL, window %s: got %v and %v, want /a.php?id=12", window, got, err)
+		}
+	}
+	allTime := func(store.Kept) ([]store.Span, error) { return nil, nil }
+	if got, err := i.state.Rank(t.Context(), 9, testWeights, allTime); err != nil || len(got.Pages) != 1 {
+		t.Errorf("PostgreSQL: got %v and %v, want one page", got.Pages, err)
 	}
 }

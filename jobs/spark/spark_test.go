@@ -4,18 +4,24 @@ package spark
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"math/rand/v2"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/IBM/sarama"
 
 	"weir/jobs/behavior"
 	"weir/jobs/popularity/snapshot"
+	"weir/jobs/popularity/store"
+	"weir/jobs/popularity/store/disk"
 	"weir/jobs/popularity/store/postgres/postgrestest"
 	"weir/testenv/child"
 )
@@ -31,6 +37,7 @@ const (
 func TestSparkJob_MatchesGoCalculator_WithJVM(t *testing.T) {
 	tr := newFixture(t)
 	tr.checkUsageErrors(t)
+	tr.beginGrammarAt(t, 2000)
 	tr.send(t, 20_000)
 	first := tr.start(t, "first")
 	waitFor(t, "a batch is published", func() bool { return tr.published(t, 0) > 0 })
@@ -71,6 +78,21 @@ func newFixture(t *testing.T) fixture {
 	tr.client = connect(t, tr.brokers)
 	createTopics(t, tr.client)
 	return tr
+}
+
+// beginGrammarAt makes both calculators use the strict grammar before an offset of partition 0, as after an upgrade.
+func (tr fixture) beginGrammarAt(t *testing.T, offset int64) {
+	t.Helper()
+	state, err := disk.Open(filepath.Join(tr.dir, "go-state"), false, slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	id := store.Identity{Format: store.Format, State: store.NewState(time.Now()), Topic: topic}
+	err = state.Begin(t.Context(), id, map[int32]store.Position{0: {Grammar: behavior.Grammar, GrammarFrom: offset}})
+	if err := errors.Join(err, state.Close(t.Context()), os.Mkdir(filepath.Join(tr.dir, "state"), 0o755)); err != nil {
+		t.Fatal(err)
+	}
+	write(t, filepath.Join(tr.dir, "state", "grammar.json"), fmt.Sprintf(`{%q:{"0":%d}}`, topic, offset))
 }
 
 func (tr fixture) send(t *testing.T, n int) {

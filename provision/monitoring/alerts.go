@@ -174,6 +174,13 @@ var otherAlerts = []Alert{
 		Runbook:     "docs/runbooks.md#a-consumer-group-is-lagging",
 	},
 	{
+		Name: "VisitsRejected", For: time.Minute, Severity: component.Warning,
+		Expr:        `sum by (cluster, topic) (delta(weir_calculator_rejected_offset[15m])) / (sum by (cluster, topic) (delta(weir_calculator_input_offset[15m])) > 0) > 0.5`,
+		Description: `The calculator rejects most recent records of {{ $labels.topic }}, so its rankings omit those visits.`,
+		Next:        "ops doctor",
+		Runbook:     "docs/runbooks.md#visits-are-rejected",
+	},
+	{
 		Name: "TransactionOverdue", Expr: `weir_transaction_overdue_seconds > 0`, For: 5 * time.Minute, Severity: component.Warning,
 		Description: `A transaction in {{ $labels.topic }} is hanging or has exceeded its timeout. Consumers with read_committed cannot read past it.`,
 		Next:        "ops transaction list",

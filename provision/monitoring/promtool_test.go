@@ -153,6 +153,10 @@ var causes = []cause{
 		others: []series{{uncleanableMetric + `{instance="a",directory="/a"}`, "0x1000"}, {deadCleanersMetric + `{instance="a"}`, "0x1000"}},
 	},
 	{alert: "LagGrows", series: `weir_group_lag_seconds{group="billing",topic="orders"}`, bad: 70, rises: true, value: "25m 40s", labels: map[string]string{"group": "billing", "topic": "orders"}},
+	{
+		alert: "VisitsRejected", series: `weir_calculator_rejected_offset{topic="visits"}`, bad: 1000, counter: true, lasts: 15 * time.Minute,
+		others: []series{{`weir_calculator_input_offset{topic="visits"}`, "0+10x1000"}}, labels: map[string]string{"topic": "visits"},
+	},
 	{alert: "TransactionOverdue", series: `weir_transaction_overdue_seconds{topic="orders"}`, bad: 15, rises: true, labels: map[string]string{"topic": "orders"}},
 	{
 		alert: "BrokerBusy", series: `kafka_server_kafkarequesthandlerpool_brokerrequesthandleravgidlepercent{instance="a"}`, good: 0.9, bad: 0.1, labels: onA,

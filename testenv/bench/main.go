@@ -123,6 +123,7 @@ var sections = []section{
 	{"producer", measureProducer},
 	{"pages", measurePages},
 	{"visitors", measureVisitors},
+	{"recount", measureRecount},
 	{"streams", measureStreams},
 	{"spark", measureSpark},
 	{"security", measureSecurity},

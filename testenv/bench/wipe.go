@@ -42,7 +42,7 @@ done
 rm -rf ` + installedPaths + ` /run/weir /root/.ansible
 systemctl daemon-reload
 systemctl reset-failed
-for user in weir-kafka weir-zookeeper; do
+for user in weir-kafka weir-zookeeper weir-job; do
   if getent passwd "$user" >/dev/null; then userdel "$user"; fi
 done
 sync`

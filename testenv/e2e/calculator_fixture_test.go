@@ -31,6 +31,8 @@ type trial struct {
 	calculators []*calculator
 	// starts is the number of times that counting has started from the beginning of the topic.
 	starts int
+	// programs replaces the bin directory from which calculators are started.
+	programs string
 }
 
 // Settings for a trial's producer. The rate is high enough for every commit to contain messages, and low enough
@@ -123,7 +125,7 @@ func (x *trial) startCalculatorWith(instance int, args ...string) {
 	}
 	defer logFile.Close() // the child process has its own descriptor
 	c := &calculator{logFile: logFile.Name()}
-	c.Cmd = exec.Command(filepath.Join(shared.dir, "bin", "jobs", "linux-"+runtime.GOARCH, "weir-popularity"),
+	c.Cmd = exec.Command(filepath.Join(cmp.Or(x.programs, filepath.Join(shared.dir, "bin")), "jobs", "linux-"+runtime.GOARCH, "weir-popularity"),
 		append([]string{"--bootstrap-server", strings.Join(brokers, ","), "--topic", x.topic, "--interval", "100ms",
 			"--snapshot-interval", "1s", "--metrics-address", "127.0.0.1:0"}, args...)...)
 	c.Stderr = logFile

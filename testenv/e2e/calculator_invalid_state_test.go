@@ -5,15 +5,18 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+
+	"github.com/IBM/sarama"
 )
 
 // testInvalidStates checks that the calculator refuses to start from an unusable state directory. state has
 // counted the whole topic, before is an earlier copy of it, and beyond is the result of [trial.startBeyondEnd].
 // The last subtest deletes records from the topic, so nothing can be recounted afterwards.
 func (x *trial) testInvalidStates(state, before string, beyond *trial) {
-	x.t.Run("missing state is rejected, and recreated with --rebuild", func(t *testing.T) {
+	x.t.Run("unprovable totals are rejected, and recreated with --rebuild", func(t *testing.T) {
 		x := x.in(t)
 		dir := filepath.Join(t.TempDir(), "state")
+		x.write(x.snapshots(), 0, &sarama.ProducerMessage{Key: sarama.StringEncoder("0/page1")})
 		x.wantStartFailure(dir, "the state is missing", "--rebuild")
 		x.storeFlags, x.starts = []string{"--state-dir", dir, "--rebuild"}, 2
 		x.group += ".rebuilt" // the original group's offsets are already at the end
@@ -38,11 +41,13 @@ func (x *trial) testInvalidStates(state, before string, beyond *trial) {
 		wantAll(t, beyond.calculators[0].text(), "partition 0", "is beyond the log end offset", "--rebuild")
 	})
 	x.t.Run("offset below the log start is rejected", func(t *testing.T) {
+		x.write(x.topic, 0, &sarama.ProducerMessage{Value: sarama.StringEncoder("never counted|1|1|1")})
 		ends := x.ends()
 		if err := x.admin.DeleteRecords(x.topic, map[int32]int64{0: ends[0]}); err != nil {
 			t.Fatal(err)
 		}
-		x.in(t).wantStartFailure(copyState(t, before), "partition 0", "is below the log start offset", "were deleted before they were counted", "--rebuild")
+		x.in(t).wantStartFailure(copyState(t, before), "partition 0", "were deleted before their totals were published", "--rebuild")
+		x.in(t).wantStartFailure(state, "partition 0", "is below the log start offset", "were deleted before they were counted", "--rebuild")
 	})
 }
 

@@ -9,7 +9,7 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// A lost state and a recreated input topic are both reported with the advice to rebuild, and that advice restores the cluster's health.
+// A lost state is resumed. A recreated input topic is reported with the advice to rebuild, and that advice restores the cluster's health.
 func TestCalculator_RebuildRestoresHealth_Soak(t *testing.T) {
 	advice := "ops job rebuild --stack " + stackName + " popularity"
 	p := cluster(t)
@@ -26,7 +26,8 @@ func TestCalculator_RebuildRestoresHealth_Soak(t *testing.T) {
 		doctor := ops(t, 10, "doctor")
 		wantAll(t, doctor, cause, advice, "if the job is not managed by weir)")
 		wantNone(t, doctor, "ops repair")
-		ops(t, 0, "job rebuild popularity --yes")
+		wantAll(t, ops(t, 2, "job rebuild popularity --yes"), "a rebuild loses")
+		ops(t, 0, "job rebuild popularity --yes-delete-data")
 		wantAll(t, ops(t, 0, "verify --only machines,jobs --exit-when-healthy --interval 1s --timeout 3m"), "recounted, totals match for")
 		wantNone(t, ops(t, 0, "doctor"), "crash-looping")
 	}
@@ -51,7 +52,7 @@ func TestCalculator_RebuildRestoresHealth_Soak(t *testing.T) {
 		wantAll(t, ops(t, 10, "verify --only jobs"), "only in memory", advice)
 		wantAll(t, ops(t, 10, "doctor"), "only in memory", advice)
 		inside(t, "weir-2", "systemctl", "restart", popularityUnit)
-		rebuildAfterCrash(t, "the state is missing")
+		wantAll(t, ops(t, 0, "verify --only jobs --exit-when-healthy --interval 1s --timeout 2m"), "recounted, totals match for")
 	})
 	step(t, "fewer partitions", func(t *testing.T) {
 		a := admin(t)

@@ -10,8 +10,8 @@ import (
 )
 
 func secrets() (all []component.Secrets) {
-	for _, server := range Servers() {
-		if holder, ok := server.(component.SecretHolder); ok {
+	for _, one := range All() {
+		if holder, ok := one.(component.SecretHolder); ok {
 			all = append(all, holder.Secrets())
 		}
 	}
@@ -48,6 +48,9 @@ func LoadSecrets(c *config.Config, values map[string]string) error {
 	var problems problem.List
 	for _, s := range secrets() {
 		for _, name := range s.Names(*c) {
+			if s.Optional && values[s.Prefix+name] == "" {
+				continue
+			}
 			into := s.Values(c)
 			if *into == nil {
 				*into = map[string]config.Secret{}

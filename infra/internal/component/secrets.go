@@ -2,9 +2,9 @@ package component
 
 import "weir/infra/internal/config"
 
-// SecretHolder is a server whose section needs secrets with keys of the form PREFIX.NAME.
+// SecretHolder is a component whose section needs secrets with keys of the form PREFIX.NAME.
 type SecretHolder interface {
-	Server
+	Component
 	Secrets() Secrets
 }
 
@@ -14,6 +14,8 @@ type Secrets struct {
 	Prefix, Section string
 	// Names returns the names of the secrets that a config needs.
 	Names func(c config.Config) []string
+	// Optional is true if the secrets may be unset.
+	Optional bool
 	// Check, if it is not nil, validates the value of the secret with the given key.
 	Check func(key, value string) error
 	// Values returns the field that the Pulumi program loads them into.

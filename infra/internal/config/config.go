@@ -96,6 +96,8 @@ type Config struct {
 	KafkaSecrets map[string]Secret `yaml:"-" json:"-"`
 	// ConnectSecrets holds the connect.NAME secrets, keyed by name. Only the Pulumi program loads them.
 	ConnectSecrets map[string]Secret `yaml:"-" json:"-"`
+	// JobSecrets holds the job.NAME secrets, keyed by name. Only the Pulumi program loads them.
+	JobSecrets map[string]Secret `yaml:"-" json:"-"`
 	// BackupSecrets holds the backup.NAME secrets, keyed by name. Only the Pulumi program loads them.
 	BackupSecrets map[string]Secret `yaml:"-" json:"-"`
 	// Root is the project directory, which holds the lock files of releases that are not built into weir.

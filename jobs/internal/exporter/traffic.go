@@ -29,6 +29,8 @@ type Traffic struct {
 	Brokers map[string]throughput.Rate
 	// Topics has the bytes per second written to the busiest topics.
 	Topics map[string]float64
+	// Calculators has the offsets from which Prometheus derives the share of rejected records.
+	Calculators []CalculatorEnd
 }
 
 // trafficMeter holds the observations from which the next poll computes its Traffic.
@@ -43,11 +45,12 @@ type trafficMeter struct {
 
 func (w *watcher) traffic(alive []*broker, led map[int32][]partition, groups throughput.Commits) Traffic {
 	m, began := &w.meter, time.Now()
-	responded := map[*broker]bool{}
+	responded, observed := map[*broker]bool{}, map[partition]throughput.Log{}
 	for b, logs := range queryAll(w, alive, func(b *broker, conn *sarama.Broker) (map[partition]throughput.Log, error) {
 		return throughput.Observe(conn, w.config.Version, b.id, led[b.id])
 	}) {
 		m.logs.Add(logs)
+		maps.Copy(observed, logs)
 		responded[b] = true
 	}
 	rates, brokers := m.logs.Rates(m.groups, groups), map[string]throughput.Rate{}
@@ -58,7 +61,7 @@ func (w *watcher) traffic(alive []*broker, led map[int32][]partition, groups thr
 	}
 	m.logs.Restart(began)
 	m.groups, m.responded = groups, responded
-	return Traffic{brokers, m.busiestTopics(rates)}
+	return Traffic{brokers, m.busiestTopics(rates), calculatorEnds(observed)}
 }
 
 func sumRates(rates map[partition]throughput.Rate, of []partition) (sum throughput.Rate) {

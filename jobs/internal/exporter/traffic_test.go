@@ -1,8 +1,10 @@
 package exporter
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
+	"slices"
 	"testing"
 	"time"
 
@@ -51,5 +53,17 @@ func TestBusiestTopics_BoundedAndStable(t *testing.T) {
 	}
 	if got := m.busiestTopics(rates); len(got) != maxTopics || got["t1"] != 5001 {
 		t.Errorf("after lasting writes to t1: got %v, want it among %d topics", got, maxTopics)
+	}
+}
+
+func TestCalculatorEnds_OnlyTopicsOfCalculators(t *testing.T) {
+	logs := map[partition]throughput.Log{}
+	for i, topic := range []string{"visits", "visits.dead-letter", "visits.popularity", "orders", "orders.dead-letter"} {
+		logs[partition{Topic: topic}] = throughput.Log{End: int64(i)}
+	}
+	got := calculatorEnds(logs)
+	slices.SortFunc(got, func(a, b CalculatorEnd) int { return cmp.Compare(a.Offset, b.Offset) })
+	if want := []CalculatorEnd{{"visits", false, 0, 0}, {"visits", true, 0, 1}}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -2,6 +2,7 @@ package exporter
 
 import (
 	"crypto/x509"
+	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -89,6 +90,8 @@ var (
 	transactionOverdue = metric("transaction_overdue_seconds", "Time for which an open transaction has blocked read_committed consumers of the topic beyond its timeout. A hanging transaction has no timeout.", "topic")
 	brokerWrites       = metric("broker_write_bytes_per_second", "Bytes per second appended to the partitions that the broker leads, during the last poll interval.", "instance")
 	brokerReads        = metric("broker_read_bytes_per_second", "Estimated bytes per second that consumer groups read from the partitions that the broker leads.", "instance")
+	calculatorInput    = metric("calculator_input_offset", "End offset of a calculator's input topic.", "topic", "partition")
+	calculatorRejected = metric("calculator_rejected_offset", "End offset of a calculator's dead-letter topic.", "topic", "partition")
 	topicWrites        = metric("topic_write_bytes_per_second", "Bytes per second appended to the topic during the last poll interval, for the ten busiest topics.", "topic")
 	diskSize           = metric("disk_size_bytes", "Size in bytes of the file system that holds the log directory.", "instance", "directory")
 	diskFree           = metric("disk_free_bytes", "Usable space in bytes on the file system that holds the log directory.", "instance", "directory")
@@ -154,6 +157,13 @@ func (s collector) Collect(out chan<- prometheus.Metric) {
 	}
 	for topic, bytes := range v.Traffic.Topics {
 		gauge(topicWrites, bytes, topic)
+	}
+	for _, end := range v.Traffic.Calculators {
+		desc := calculatorInput
+		if end.Rejected {
+			desc = calculatorRejected
+		}
+		gauge(desc, float64(end.Offset), end.Results, strconv.Itoa(int(end.Partition)))
 	}
 	for topic, overdue := range v.Overdue {
 		gauge(transactionOverdue, overdue.Seconds(), topic)

@@ -18,11 +18,16 @@ import (
 // matters because a manually started calculator can run in any directory.
 const Rebuild = ".weir-popularity-rebuild"
 
+// FromSnapshots requests a single run with --from-snapshots.
+const FromSnapshots = ".weir-popularity-from-snapshots"
+
 // The advice in the calculator's errors. ops recognizes RebuildCommand in the journal, including that of released versions.
 const (
-	RebuildCommand = "`ops job rebuild NAME`"
-	RebuildAdvice  = "recount the records still in the topic with " + RebuildCommand + " (or run once with --rebuild if the job is not managed by weir)"
-	DamageAdvice   = "restore it from a backup, or " + RebuildAdvice
+	RebuildCommand       = "`ops job rebuild NAME`"
+	RebuildAdvice        = "recount the records still in the topic with " + RebuildCommand + " (or run once with --rebuild if the job is not managed by weir)"
+	RestoreAdvice        = "restore it from a backup, or " + RebuildAdvice
+	FromSnapshotsCommand = "`ops job rebuild NAME --from-snapshots`"
+	DamageAdvice         = "replace it with the published totals with " + FromSnapshotsCommand + " (or run once with that flag), " + RestoreAdvice
 )
 
 // StatePath is the endpoint of the metrics server that checks the state's files. It responds with StatusDamaged and the name of a

@@ -33,6 +33,7 @@
 // sort later as strings. A new state publishes a marker for every partition, even an empty one, and deletes
 // pages that only existed in an earlier state by writing tombstones. If the input topic was recreated with fewer
 // partitions, it also deletes the pages and markers of the others. Epoch increases whenever a partition changes owner.
+// A calculator that resumes from this topic keeps the state's ID.
 package snapshot
 
 import (
@@ -92,12 +93,26 @@ type Marker struct {
 	Pages   int `json:"pages"`
 	// Total holds the totals over all pages of the partition.
 	Total behavior.Sums `json:"total"`
+	// Grammar is the [behavior.Grammar] of the records from offset GrammarFrom. Earlier records were parsed with
+	// [behavior.ParseStrict]. If Grammar is 0, all of them were, and the fields below are unknown.
+	Grammar     int   `json:"grammar,omitempty"`
+	GrammarFrom int64 `json:"grammarFrom,omitempty"`
+	// Writer identifies a calculator that resumed the state from this topic. IDs of later writers sort later as strings.
+	Writer string `json:"writer,omitempty"`
+	// LeaderEpoch is the leader epoch of the record before NextOffset, or negative if it is unknown.
+	LeaderEpoch int32 `json:"leaderEpoch,omitempty"`
+	// Latest is the latest event time in milliseconds since the Unix epoch, and Rejected is the number of invalid records from
+	// GrammarFrom. The Spark job omits both.
+	Latest   int64 `json:"latest,omitempty"`
+	Rejected int64 `json:"rejected,omitempty"`
 }
 
 // Top holds the most popular pages across all partitions.
 type Top struct {
 	Topic string `json:"topic"`
 	State string `json:"state"`
+	// Writer is the Writer of the calculator's markers.
+	Writer string `json:"writer,omitempty"`
 	// Time is when the ranking was computed, in milliseconds since the Unix epoch.
 	Time int64 `json:"time"`
 	// Offsets maps each partition to the first offset that the ranking does not include.

@@ -17,11 +17,14 @@ type Kept struct {
 	Latest int64
 	// MinutesFrom, QuartersFrom and HoursFrom are the oldest buckets that every partition retains.
 	MinutesFrom, QuartersFrom, HoursFrom int32
+	// IncompleteUntil is the latest [Position.IncompleteUntil], and Rejected the sum of [Position.Rejected].
+	IncompleteUntil, Rejected int64
 }
 
 // Add merges another partition's position into k.
 func (k *Kept) Add(p Position) {
 	k.Latest = max(k.Latest, p.Latest)
+	k.IncompleteUntil, k.Rejected = max(k.IncompleteUntil, p.IncompleteUntil), k.Rejected+p.Rejected
 	k.MinutesFrom, k.HoursFrom = max(k.MinutesFrom, p.MinutesFrom), max(k.HoursFrom, p.HoursFrom)
 	k.QuartersFrom = max(k.QuartersFrom, p.Quarters())
 }

@@ -24,9 +24,14 @@ type Identity struct {
 	TopicID   string `json:"topicId"`
 	// SnapshotTopicID is the ID of the topic to which the state was last published.
 	SnapshotTopicID string `json:"snapshotTopicId"`
-	// PublishedAs is the ID under which the state is published after a restore from a backup. If it is empty,
+	// PublishedAs is the ID under which the state is published after a restore or a resumption. If it is empty,
 	// State is used.
 	PublishedAs string `json:"publishedAs,omitempty"`
+	// Writer distinguishes a state that was resumed from the snapshot topic from the state that had published those totals.
+	Writer string `json:"writer,omitempty"`
+	// OverwrittenBy is the ID under which another calculator has written to the snapshot topic. If it is set, all totals must be
+	// published again.
+	OverwrittenBy string `json:"overwrittenBy,omitempty"`
 }
 
 // Published returns the ID under which the state is published.
@@ -55,6 +60,13 @@ type Position struct {
 	HoursFrom   int32 `json:"hoursFrom"`
 	// QuartersFrom is the oldest retained quarter-hour bucket. Older versions without these buckets omit it.
 	QuartersFrom int32 `json:"quartersFrom,omitempty"`
+	// IncompleteUntil is the event time up to which the buckets may omit visits, because those had expired when the state was resumed.
+	IncompleteUntil int64 `json:"incompleteUntil,omitempty"`
+	// Grammar is the [behavior.Grammar] of the records from offset GrammarFrom. Older versions omit both.
+	Grammar     int   `json:"grammar,omitempty"`
+	GrammarFrom int64 `json:"grammarFrom,omitempty"`
+	// Rejected is the number of invalid records from GrammarFrom.
+	Rejected int64 `json:"rejected,omitempty"`
 }
 
 // Quarters returns the oldest complete quarter-hour bucket. If the position was written by a version without
@@ -88,5 +100,16 @@ const MaxLetterBytes = 512 << 10
 func NewState(now time.Time) string {
 	var random [4]byte
 	_, _ = rand.Read(random[:]) // documented never to fail
-	return now.UTC().Format("20060102T150405.000Z-") + hex.EncodeToString(random[:])
+	return now.UTC().Format(stateTime) + hex.EncodeToString(random[:])
 }
+
+// StateAfter returns a new ID that sorts after previous, even if that was created by a host whose clock is ahead.
+func StateAfter(previous string, now time.Time) string {
+	if created, err := time.Parse(stateTime, previous[:min(len(previous), len(stateTime))]); err == nil && now.Sub(created) < time.Millisecond {
+		now = created.Add(time.Millisecond)
+	}
+	return NewState(now)
+}
+
+// stateTime is the layout of the timestamp in a state ID.
+const stateTime = "20060102T150405.000Z-"

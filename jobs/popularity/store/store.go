@@ -101,6 +101,8 @@ type Commit interface {
 	// Apply makes the commit durable. After an error the outcome is unknown, so the state must be reloaded
 	// before counting resumes.
 	Apply(ctx context.Context) error
+	// Create is like Apply for a store without a state. It writes the identity together with the changes.
+	Create(ctx context.Context, id Identity) error
 	// Discard abandons the commit.
 	Discard()
 }

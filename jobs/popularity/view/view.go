@@ -12,7 +12,7 @@
 //     with a positive result are listed.
 //
 // A view ends at the latest event time rather than the wall clock time, so it does not depend on when it is
-// read. A view that needs totals that are not retained returns an error, never a partial result. The default
+// read. A view that needs totals that are not retained returns an error. The default
 // --keep-minutes and --keep-hours are sufficient for all views. In a time zone whose midnight falls inside a
 // UTC hour, quarter-hour totals are also kept for 26 hours, and the today view is available from the first
 // midnight after --time-zone was set.
@@ -23,6 +23,7 @@ package view
 import (
 	"fmt"
 	"math"
+	"slices"
 	"sort"
 	"time"
 
@@ -81,6 +82,13 @@ func (v View) Plan(kept store.Kept) ([]store.Span, error) {
 		}
 	}
 	return spans, nil
+}
+
+// Incomplete reports whether the view covers a time whose visits had expired when the state was resumed.
+func (v View) Incomplete(kept store.Kept) bool {
+	return kept.IncompleteUntil > 0 && slices.ContainsFunc(v.spans(minute(kept.Latest/time.Minute.Milliseconds())), func(s store.Span) bool {
+		return s.Width.Start(s.From).UnixMilli() <= kept.IncompleteUntil
+	})
 }
 
 // quarter is the number of minutes in a quarter of an hour.

@@ -201,3 +201,14 @@ func TestEmbed_RendersListOfLinks_WithChromium(t *testing.T) {
 	}
 	b.CheckAccessibility()
 }
+
+func TestPage_ShowsLongURLsAndAgeOnSmallScreen_WithChromium(t *testing.T) {
+	s, prefix := newFixture(t), strings.Repeat("/forum/general", 10)
+	old := standingOf(prefix+"/first", prefix+"/second")
+	old.Kept.Latest = time.Now().Add(-73 * time.Hour).UnixMilli()
+	old.Kept.IncompleteUntil = old.Kept.Latest
+	s.standing.Store(old)
+	b := s.open(t, 360, "?view=hour&lang=en")
+	b.Await(waitTimeout, "['Latest visit: 3 days ago', 'may omit visits', '/second'].every((text) => document.body.innerText.includes(text))")
+	b.Await(waitTimeout, "[...document.querySelectorAll('bdi')].every((e) => e.scrollHeight <= e.clientHeight && e.scrollWidth <= e.clientWidth)")
+}

@@ -44,3 +44,26 @@ func TestEmbed_OnlyListedOriginsMayFrame(t *testing.T) {
 		}
 	}
 }
+
+func TestLink_PathStaysOnHost(t *testing.T) {
+	for _, pattern := range []string{"https://forum.example{path}", "https://forum.example/{path}"} {
+		link, err := ParseLink(pattern)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for page, path := range map[string]string{
+			"/blog/first-post/": "/blog/first-post/", "/index.php?id=1": "/index.php?id=1", "/tag/%E5%88%86/": "/tag/%E5%88%86/",
+			"/分 100%": "/%E5%88%86%20100%25", "//other.example": "/other.example", `\other.example`: "/%5Cother.example",
+			"@other.example": "/@other.example", ".other.example": "/.other.example", ":8080": "/:8080", "javascript:x": "/javascript:x",
+		} {
+			if got, want := link.to(page), "https://forum.example"+path; got != want {
+				t.Errorf("%s with %q: got %s, want %s", pattern, page, got, want)
+			}
+		}
+	}
+	for _, pattern := range []string{"{path}", "https:{path}", "https://{path}", "https://a{path}.example", "https://a/?q={path}", "ftp://a{path}"} {
+		if _, err := ParseLink(pattern); err == nil {
+			t.Errorf("%s: got no error, want one", pattern)
+		}
+	}
+}

@@ -26,6 +26,10 @@ type Top struct {
 	AsOf  *time.Time `json:"asOf"`
 	Stale bool       `json:"stale"`
 	Lag   int64      `json:"lag"`
+	// Rejected is the number of invalid records.
+	Rejected int64 `json:"rejected,omitempty"`
+	// Incomplete is true if the view may omit visits that had expired when the calculator resumed from its snapshot topic.
+	Incomplete bool `json:"incomplete,omitempty"`
 	// Offsets maps each partition to the first offset that has not been counted.
 	Offsets map[int32]int64 `json:"offsets"`
 	Pages   []Page          `json:"pages"`
@@ -66,7 +70,7 @@ func (s *Server) rank(ctx context.Context, v view.View, n int) (Top, error) {
 	}
 	a := Top{
 		View: v.Name, Topic: s.Topic, Weights: s.Weights.String(), Latest: optionalTime(time.UnixMilli(now.Kept.Latest)), AsOf: optionalTime(now.AsOf),
-		Stale: now.Stale, Lag: now.Lag, Offsets: now.Offsets, Pages: []Page{},
+		Stale: now.Stale, Lag: now.Lag, Rejected: now.Kept.Rejected, Incomplete: v.Incomplete(now.Kept), Offsets: now.Offsets, Pages: []Page{},
 	}
 	for _, p := range now.Pages[:min(n, len(now.Pages))] {
 		text := func(p behavior.Popularity) string { return p.Shifted(v.Digits) }

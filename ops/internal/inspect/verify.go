@@ -91,6 +91,7 @@ Available checks: ` + strings.Join(verify.Names(), ", ") + `.`,
 	c.Flags().StringSliceVar(&f.options.Skip, "skip", nil, "skip these checks")
 	c.Flags().DurationVar(&f.options.Timeout, "timeout", 0,
 		fmt.Sprintf("timeout for one run (default %s; a higher value also extends each request's timeout), or for --exit-when-healthy (default %s)", verify.RunLimit, healthyTimeout))
+	c.Flags().BoolVar(&f.options.RecountAll, "recount-all", false, "recount all visits that a calculator's topic retains, even if that exceeds the timeout of a run")
 	c.Flags().BoolVarP(&f.watch, "watch", "w", false, "repeat the checks until interrupted; the last report determines the exit code")
 	c.Flags().DurationVar(&f.interval, "interval", 5*time.Second, "delay between runs with --watch or --exit-when-healthy")
 	c.Flags().StringVar((*string)(&f.webhook), "webhook", "", "post the report as JSON to this `URL` when the cluster is unhealthy and, with --watch, when it recovers")
@@ -108,6 +109,7 @@ func (a commands) runVerify(ctx context.Context, cluster inventory.Cluster, f ve
 		return exit.Failed, err
 	}
 	f.options = f.options.With(a.RecordedFacts(cluster))
+	f.options.Progress = func(text string) { a.Console.Note(text) }
 	observed := make(chan procedure.Observation, 1)
 	go func() { observed <- a.Unfinished(ctx, session) }() // concurrently, because it is slow without a quorum
 	if f.until || f.watch {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -11,12 +12,15 @@ import (
 	"weir/jobs/popularity/request"
 	"weir/ops/internal/app"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/inspect/verify/recount"
 	"weir/ops/internal/opsconn"
 	"weir/provision/fleet"
 	"weir/provision/inventory"
 	"weir/provision/machine"
 	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 	"weir/provision/remote"
+	"weir/provision/remote/timeout"
 	"weir/provision/workstation/runlog"
 )
 
@@ -28,6 +32,8 @@ type jobVerb struct {
 	actions []machine.Action
 	// kind restricts the command to one kind of job. If empty, it applies to all jobs.
 	kind string
+	// request is the file that tells a calculator how to replace its state, or "".
+	request string
 }
 
 // rebuild is the subcommand for a calculator whose state is lost or does not match its topic. The calculator
@@ -36,10 +42,10 @@ const rebuild = "rebuild"
 
 // jobVerbs lists the job subcommands. A stopped job stays stopped when its machine reboots.
 var jobVerbs = []jobVerb{
-	{"start", "Start a job", "started", []machine.Action{machine.Enable, machine.Start}, ""},
-	{"stop", "Stop a job until it is started again or the stack is next applied", "stopped", []machine.Action{machine.Stop}, ""},
-	{"restart", "Restart a job", "restarted", []machine.Action{machine.Restart}, ""},
-	{rebuild, "Rebuild a calculator job's totals from the records retained in its topic", "rebuilding", []machine.Action{machine.Restart}, stack.Popularity},
+	{"start", "Start a job", "started", []machine.Action{machine.Enable, machine.Start}, "", ""},
+	{"stop", "Stop a job until it is started again or the stack is next applied", "stopped", []machine.Action{machine.Stop}, "", ""},
+	{"restart", "Restart a job", "restarted", []machine.Action{machine.Restart}, "", ""},
+	{rebuild, "Rebuild a calculator job's totals from the records retained in its topic", "rebuilding", []machine.Action{machine.Restart}, stack.Popularity, request.Rebuild},
 }
 
 func (a commands) jobCommand() *cobra.Command {
@@ -51,12 +57,22 @@ func (a commands) jobCommand() *cobra.Command {
 }
 
 func (a commands) jobVerbCommand(v jobVerb) *cobra.Command {
-	var yes bool
+	var consent app.Consent
+	var fromSnapshots bool
 	c := &cobra.Command{
 		Use: v.name + " NAME", Short: v.short, Args: app.ExactlyOne,
-		RunE: func(c *cobra.Command, args []string) error { return a.job(c.Context(), v, args[0], yes) },
+		RunE: func(c *cobra.Command, args []string) error {
+			if fromSnapshots {
+				v.request = request.FromSnapshots
+			}
+			return a.job(c.Context(), v, args[0], &consent)
+		},
 	}
-	c.Flags().BoolVarP(&yes, "yes", "y", false, "skip the confirmation prompt")
+	c.Flags().BoolVarP(&consent.Yes, "yes", "y", false, "skip the confirmation prompt")
+	if v.name == rebuild {
+		consent.DeleteDataFlag(c, "skip the confirmation prompt, and drop the visits that have expired from the totals")
+		c.Flags().BoolVar(&fromSnapshots, "from-snapshots", false, "replace the state with the published totals instead, which include expired visits")
+	}
 	return c
 }
 
@@ -76,7 +92,7 @@ func (a commands) jobLogsCommand() *cobra.Command {
 	return c
 }
 
-func (a commands) job(ctx context.Context, v jobVerb, name string, yes bool) error {
+func (a commands) job(ctx context.Context, v jobVerb, name string, consent *app.Consent) error {
 	s, err := a.Session(ctx)
 	if err != nil {
 		return err
@@ -96,7 +112,12 @@ func (a commands) job(ctx context.Context, v jobVerb, name string, yes bool) err
 	if err := a.CheckNoRun(); err != nil {
 		return err
 	}
-	if _, err := a.Confirm(&app.Consent{Yes: yes}, fmt.Sprintf("%s job %s (%s) on %s", v.name, j.Name, j.Unit, j.Machine)); err != nil {
+	if v.request == request.Rebuild {
+		if err := a.checkRebuildLoss(ctx, s, j, consent); err != nil {
+			return err
+		}
+	}
+	if _, err := a.Confirm(consent, fmt.Sprintf("%s job %s (%s) on %s", v.name, j.Name, j.Unit, j.Machine)); err != nil {
 		return err
 	}
 	logs, stack, err := a.RunLogs()
@@ -113,6 +134,37 @@ func (a commands) job(ctx context.Context, v jobVerb, name string, yes bool) err
 	})
 }
 
+// lossTimeout allows for reading about a billion records.
+const lossTimeout = 10 * time.Minute
+
+// checkRebuildLoss states how many counted visits a recount would lose. Any loss requires --yes-delete-data.
+func (a commands) checkRebuildLoss(ctx context.Context, s *opsconn.Session, j inventory.Job, consent *app.Consent) error {
+	limited, cancel := timeout.Limit(ctx, lossTimeout)
+	defer cancel()
+	a.Console.Note("comparing the published totals with topic " + j.Topic)
+	var counted, expired int64
+	client, err := s.Client(limited)
+	if err == nil {
+		counted, expired, err = recount.Expired(limited, client, j, recount.IsCompacted(s.Cluster, j))
+	}
+	switch {
+	case ctx.Err() != nil:
+		return context.Cause(ctx)
+	case err != nil:
+		err = fmt.Errorf("cannot determine how many counted visits a rebuild loses: %w", err)
+	case expired > 0:
+		err = fmt.Errorf("a rebuild loses %d of %s, which topic %s no longer has", expired, phrase.Count(counted, "counted visit"), j.Topic)
+	default:
+		a.Console.Note("a rebuild loses 0 of " + phrase.Count(counted, "counted visit"))
+		return nil
+	}
+	if consent.DeleteData {
+		a.Console.Warn(err.Error())
+		return nil
+	}
+	return exit.Usage(hint.Wrap(err, "to replace only a damaged state, run `ops job rebuild %s --from-snapshots`; to accept the loss, pass --yes-delete-data", j.Name))
+}
+
 // changeJob applies a verb to a job's service while holding the machine's lock.
 func (a commands) changeJob(ctx context.Context, v jobVerb, j inventory.Job, m inventory.Machine, log *runlog.Log) error {
 	pool := opsconn.NewPool(nil)
@@ -124,7 +176,7 @@ func (a commands) changeJob(ctx context.Context, v jobVerb, j inventory.Job, m i
 	f := &fleet.Fleet{Pool: pool, Holder: runlog.Begin{}.WithCurrentProcess().Holder()}
 	err := f.Locked(ctx, map[string]remote.Host{m.Name: m.Host}, func() error {
 		if v.name == rebuild {
-			if err := requestRebuild(ctx, pool.On(m.Host), j.Unit); err != nil {
+			if err := requestRebuild(ctx, pool.On(m.Host), j.Unit, v.request); err != nil {
 				return err
 			}
 		}
@@ -139,14 +191,15 @@ func (a commands) changeJob(ctx context.Context, v jobVerb, j inventory.Job, m i
 }
 
 // requestRebuild creates a marker file in the calculator's working directory.
-func requestRebuild(ctx context.Context, m remote.Runner, unit string) error {
+func requestRebuild(ctx context.Context, m remote.Runner, unit, file string) error {
 	const tooOld = 9 // exit code
 	text := `unit=` + remote.Quote(unit) + `
 dir=$(systemctl show --property=WorkingDirectory --value -- "$unit")
 [ -d "$dir" ] || { echo "the working directory of the job does not exist" >&2; exit 1; }
 program=$(systemctl show --property=ExecStart --value -- "$unit" | sed -n 's/^{ path=\([^ ]*\) .*/\1/p')
-grep -qaF ` + request.Rebuild + ` "$program" || { echo "the installed job binary is too old to support rebuilds" >&2; exit ` + fmt.Sprint(tooOld) + `; }
-: >"$dir/` + request.Rebuild + `"
+grep -qaF ` + file + ` "$program" || { echo "the installed job binary is too old to support this rebuild" >&2; exit ` + fmt.Sprint(tooOld) + `; }
+rm -f "$dir/` + request.Rebuild + `" "$dir/` + request.FromSnapshots + `"
+: >"$dir/` + file + `"
 `
 	_, err := m.Run(ctx, remote.Script{Step: "request a rebuild", Text: text, Root: true})
 	if failed := new(remote.CommandError); errors.As(err, &failed) && failed.ExitCode == tooOld {

@@ -6,8 +6,8 @@ import "weir/infra/internal/config"
 func (Component) Changes() config.Changes {
 	return config.Changes{
 		"Config.jobs": {How: config.Live},
-		"Job.name":    {How: config.Live, Note: "a new name creates a new job, which starts from scratch"},
-		"Job.machine": {How: config.Live, Note: "the job moves to the new machine; its state directory stays on the old one"},
+		"Job.name":    {How: config.Live, Note: "a new name creates a new job, which has no state; a `popularity` job resumes from its published totals"},
+		"Job.machine": {How: config.Live, Note: "the job moves to the new machine; its state directory stays on the old one, and a `popularity` job resumes from its published totals"},
 	}.WithDefault(config.Change{How: config.Live, Note: "the job restarts", Risks: config.Restart}, config.Job{}, config.HTTP{}).
 		WithRisk(config.Data, "Job.machine").
 		WithRisk(config.DataIfReduced, "Config.jobs").

@@ -22,7 +22,7 @@ type ImpliedJob struct {
 	Ports []int
 	// Permissions holds the access that the job needs in a secured cluster.
 	Permissions access.Permissions
-	// Extra holds the settings that declared jobs do not have, such as a secret.
+	// Extra holds the settings that the stack file's jobs section does not have, such as a secret.
 	Extra job.Spec
 }
 

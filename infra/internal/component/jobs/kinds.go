@@ -29,7 +29,7 @@ func IsOutputTopic(topic string) bool {
 	return strings.HasSuffix(topic, snapshotSuffix) || strings.HasSuffix(topic, deadLetterSuffix)
 }
 
-func checkKind(c *validate.Checker, path string, j *config.Job, calculators map[string]string) {
+func checkKind(c *validate.Checker, path string, j *config.Job, calculators map[string]config.Job) {
 	switch j.Kind {
 	case config.Producer:
 	case config.Popularity, config.OnSpark:
@@ -37,11 +37,11 @@ func checkKind(c *validate.Checker, path string, j *config.Job, calculators map[
 			break
 		}
 		results := resultsPrefix(*j)
-		if other, ok := calculators[results]; ok {
-			c.Add(path+".topic", "job %s already processes this topic, so both jobs would write to %s", other, results+snapshotSuffix)
+		if other, ok := calculators[results]; ok && !areInstances(other, *j) {
+			c.Add(path+".topic", "job %s already processes this topic, so both jobs would write to %s", other.Name, results+snapshotSuffix)
 			return
 		}
-		calculators[results] = j.Name
+		calculators[results] = *j
 		j.SnapshotTopic, j.DeadLetterTopic = results+snapshotSuffix, results+deadLetterSuffix
 		addOutputTopics(c, path, *j)
 	case "":

@@ -125,7 +125,9 @@ func specOf(c config.Config, j config.Job, ports []int) job.Spec {
 // declareNativeJobs declares the native jobs in the jobs section.
 func declareNativeJobs(d *declare.Declaration) error {
 	return DeclareEach(d, native{}, func(index int, flags []string) error {
-		return DeclareNative(d, ImpliedJob{Job: d.Config.Jobs[index], Ports: portsOf(d.Config, index)}, flags, d.Entities...)
+		j := d.Config.Jobs[index]
+		extra := job.Spec{Secret: d.Config.JobSecrets[j.Name].Reveal()}
+		return DeclareNative(d, ImpliedJob{Job: j, Ports: portsOf(d.Config, index), Extra: extra}, flags, d.Entities...)
 	})
 }
 

@@ -87,6 +87,10 @@ func (comp Component) reduceArgs(r *survey.Survey, index int) {
 	}
 	at := "jobs[" + strconv.Itoa(index) + "].args"
 	r.WithoutSecrets(at, args)
+	j := c.Jobs[index]
+	if spec := (job.Spec{Name: j.Name}); strings.Contains(r.Remains[j.Machine].Texts[machine.UnitDir+"/"+spec.Unit()], spec.SecretFile()) {
+		r.Note("job %s needs the password in %s on %s; run `ops secret set %s%[1]s` before `ops up`", j.Name, spec.SecretFile(), j.Machine, secretPrefix)
+	}
 	for key, value := range args {
 		u, err := url.Parse(value)
 		if err != nil || u.User == nil {

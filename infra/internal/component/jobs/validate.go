@@ -19,7 +19,7 @@ func (comp Component) Validate(c *validate.Checker) {
 		return
 	}
 	c.Config.AssignMetricsPorts(c.Source.JobPorts)
-	names, calculators := map[string]bool{}, map[string]string{}
+	names, calculators := map[string]bool{}, map[string]config.Job{}
 	declared := slices.Clone(c.Config.Topics)
 	for i := range c.Config.Jobs {
 		j, path := &c.Config.Jobs[i], fmt.Sprintf("jobs[%d]", i)
@@ -92,8 +92,9 @@ func addOutputTopics(c *validate.Checker, path string, j config.Job) {
 	}
 }
 
-// Warn warns about jobs that their topics would reject.
+// Warn warns about jobs that their topics would reject, and about exposed passwords.
 func (Component) Warn(c config.Config, w *component.Warnings) {
+	w.Permissions = append(w.Permissions, passwordWarnings(c)...)
 	if c.Kafka != nil {
 		w.Brokers = append(w.Brokers, compactedTopicWarnings(c)...)
 	}

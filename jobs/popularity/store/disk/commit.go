@@ -66,6 +66,14 @@ func (c *Commit) Apply(context.Context) error {
 	return nil
 }
 
+// Create implements store.Commit.
+func (c *Commit) Create(ctx context.Context, id store.Identity) error {
+	if err := c.batch.Set([]byte(identityKey), encode(id), nil); err != nil {
+		return err
+	}
+	return c.Apply(ctx)
+}
+
 // Discard implements store.Commit.
 func (c *Commit) Discard() {
 	if c.batch != nil {

@@ -118,6 +118,19 @@ func (c *Commit) Apply(ctx context.Context) error {
 	}))
 }
 
+// Create implements store.Commit. It returns a *store.LostError if another instance has created a state first.
+func (c *Commit) Create(ctx context.Context, id store.Identity) error {
+	return c.store.wrapErr("create state", c.store.transaction(ctx, func(tx pgx.Tx) error {
+		if err := begin(ctx, tx, id, c.positions); err != nil {
+			return err
+		}
+		if err := c.putPages(ctx, tx); err != nil {
+			return err
+		}
+		return c.putBuckets(ctx, tx)
+	}))
+}
+
 // swap updates a partition's position if this instance still owns it under the same epoch. The row stays locked
 // until the transaction ends, so no other instance can acquire the partition in the meantime.
 func (c *Commit) swap(ctx context.Context, tx pgx.Tx, partition int32, position store.Position) error {

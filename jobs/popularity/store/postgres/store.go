@@ -62,6 +62,8 @@ type Store struct {
 	tablesExist bool // whether the schema statements succeeded
 	ownership
 	heartbeat heartbeat
+	// Hidden selects the pages that Top and Rank omit. It must be set before they are called.
+	Hidden store.Hidden
 }
 
 // Open connects to a postgres:// URL and creates any missing tables. If replace is true, it deletes the
@@ -171,27 +173,29 @@ func (s *Store) Identity(ctx context.Context) (id store.Identity, found bool, er
 // they hold the old values in memory. The counted offsets are not modified, because only a partition's owner
 // may change them.
 func (s *Store) Begin(ctx context.Context, id store.Identity, positions map[int32]store.Position) error {
-	return s.wrapErr("initialize state", s.transaction(ctx, func(tx pgx.Tx) error {
-		if err := lock(ctx, tx); err != nil {
-			return err
-		}
-		var state string
-		err := tx.QueryRow(ctx, `INSERT INTO weir_state (identity) VALUES ($1)
+	return s.wrapErr("initialize state", s.transaction(ctx, func(tx pgx.Tx) error { return begin(ctx, tx, id, positions) }))
+}
+
+func begin(ctx context.Context, tx pgx.Tx, id store.Identity, positions map[int32]store.Position) error {
+	if err := lock(ctx, tx); err != nil {
+		return err
+	}
+	var state string
+	err := tx.QueryRow(ctx, `INSERT INTO weir_state (identity) VALUES ($1)
 			ON CONFLICT (one) DO UPDATE SET identity = $1 WHERE weir_state.identity->>'state' = $2
 			RETURNING identity->>'state'`, id, id.State).Scan(&state)
-		if errors.Is(err, pgx.ErrNoRows) {
-			return &store.LostError{Reason: "another instance initialized the state concurrently"}
-		}
-		for partition, position := range positions {
-			if err == nil {
-				_, err = tx.Exec(ctx, `INSERT INTO weir_partition (partition, state, epoch, position) VALUES ($1, $2, $3, $4)
+	if errors.Is(err, pgx.ErrNoRows) {
+		return &store.LostError{Reason: "another instance initialized the state concurrently"}
+	}
+	for partition, position := range positions {
+		if err == nil {
+			_, err = tx.Exec(ctx, `INSERT INTO weir_partition (partition, state, epoch, position) VALUES ($1, $2, $3, $4)
 					ON CONFLICT (partition) DO UPDATE SET owner = NULL, epoch = weir_partition.epoch + 1,
 						position = jsonb_set(weir_partition.position - 'announced', '{published}', weir_partition.position->'first')`,
-					partition, id.State, position.Epoch, position)
-			}
+				partition, id.State, position.Epoch, position)
 		}
-		return err
-	}))
+	}
+	return err
 }
 
 // Positions implements store.Store.

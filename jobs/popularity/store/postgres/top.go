@@ -37,16 +37,25 @@ func (s *Store) Top(ctx context.Context, k int, weights behavior.Weights, w stor
 			return err
 		}
 		clicks, stay, like := weights.Nano()
-		query, arguments := ranked(`SELECT page, n, clicks, stay_nano, likes FROM weir_page`), []any{k, clicks, stay, like}
+		source, arguments := `SELECT page, n, clicks, stay_nano, likes FROM weir_page`, []any{k, clicks, stay, like}
 		if buckets > 0 {
 			until := int32(last/w.Duration().Milliseconds()) + 1
-			query = ranked(`SELECT page, n, clicks, stay_nano, likes FROM ` + ofBuckets)
+			source = `SELECT page, n, clicks, stay_nano, likes FROM ` + ofBuckets
 			arguments = append(arguments, bucketsOf([]store.Span{{Width: w, From: until - buckets, Until: until}}, offsets)...)
 		}
-		pages, err = collect(ctx, tx, query, arguments)
+		source, arguments = s.visible(source, arguments)
+		pages, err = collect(ctx, tx, ranked(source), arguments)
 		return err
 	})
 	return pages, offsets, s.wrapErr("rank pages", err)
+}
+
+// visible restricts a query to the pages that are not hidden.
+func (s *Store) visible(source string, arguments []any) (string, []any) {
+	if s.Hidden.Expression() == "" {
+		return source, arguments
+	}
+	return fmt.Sprintf("%s WHERE page !~ $%d", source, len(arguments)+1), append(arguments, s.Hidden.Expression())
 }
 
 func collect(ctx context.Context, tx pgx.Tx, query string, arguments []any) (pages []store.PageSums, err error) {
@@ -109,12 +118,13 @@ func (s *Store) Rank(ctx context.Context, k int, weights behavior.Weights, plan 
 			return planErr
 		}
 		clicks, stay, like := weights.Nano()
-		query, arguments := rankBy(`SELECT page, clicks, stay_nano, likes, 1::numeric AS f FROM weir_page`), []any{k, clicks, stay, like}
+		source, arguments := `SELECT page, clicks, stay_nano, likes, 1::numeric AS f FROM weir_page`, []any{k, clicks, stay, like}
 		if len(spans) > 0 {
-			query = rankBy(`SELECT page, clicks, stay_nano, likes, factor::numeric AS f FROM ` + ofBuckets)
+			source = `SELECT page, clicks, stay_nano, likes, factor::numeric AS f FROM ` + ofBuckets
 			arguments = append(arguments, bucketsOf(spans, r.Offsets)...)
 		}
-		r.Pages, err = scored(ctx, tx, query, arguments)
+		source, arguments = s.visible(source, arguments)
+		r.Pages, err = scored(ctx, tx, rankBy(source), arguments)
 		return err
 	})
 	if planErr != nil {

@@ -60,7 +60,8 @@ function render() {
   const {words} = speech;
   document.body.dataset.state = state;
   by('meaning').textContent = words['about ' + view] ?? '';
-  say(state !== 'live' ? words[state] : top.pages.length ? '' : words.none);
+  by('latest').textContent = top?.latest ? words.latest(speech.age(top.latest, top.asOf ?? Date.now())) : '';
+  say(state !== 'live' ? words[state] : top.incomplete ? words.incomplete : top.pages.length ? '' : words.none);
   table.show(top?.pages ?? [], histories, speech);
   by('current').textContent = top ? words.asOf(speech.time(top.asOf), speech.number(top.lag)) : '';
   by('source').textContent = top ? words.source(top.topic, top.weights) : '';

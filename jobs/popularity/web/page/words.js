@@ -17,6 +17,8 @@ const words = {
     starting: 'The calculator is starting.',
     missing: 'The calculator does not retain the totals that this view requires.',
     none: 'No pages yet.',
+    incomplete: 'This view may omit visits that had expired when the calculator was recovered.',
+    latest: (age) => `Latest visit: ${age}.`,
     up: (n) => `up ${n} in the last minute`, down: (n) => `down ${n} in the last minute`, new: 'new in the last minute',
     past: (low, high) => `Last 30 minutes: from ${low} to ${high} a minute`,
     asOf: (time, lag) => `As of ${time}; ${lag} records not counted yet`,
@@ -39,6 +41,8 @@ const words = {
     starting: '计算程序正在启动。',
     missing: '计算程序没有保留此视图所需的数据。',
     none: '还没有页面。',
+    incomplete: '此视图可能缺少计算程序恢复时已过期的访问。',
+    latest: (age) => `最近一次访问：${age}。`,
     up: (n) => `最近一分钟上升 ${n} 位`, down: (n) => `最近一分钟下降 ${n} 位`, new: '最近一分钟新上榜',
     past: (low, high) => `最近 30 分钟：每分钟 ${low} 到 ${high}`,
     asOf: (time, lag) => `截至 ${time}；还有 ${lag} 条记录未计入`,
@@ -75,6 +79,13 @@ export class Speech {
     const n = Number(text), size = Math.abs(n);
     const form = size < 1 ? this.small : size < 1e4 ? this.usual : size < 1e7 ? this.large : this.huge;
     return form.format(n);
+  }
+
+  // age describes how long before now a time was, in the largest unit that fits.
+  age(time, now) {
+    const seconds = Math.max(0, (new Date(now) - new Date(time)) / 1000);
+    const [unit, size] = [['day', 86400], ['hour', 3600], ['minute', 60]].find(([, size]) => seconds >= size) ?? ['second', 1];
+    return new Intl.RelativeTimeFormat(this.language).format(-Math.floor(seconds / size), unit);
   }
 
   time(text) { return text ? this.clock.format(new Date(text)) : '–'; }

@@ -178,6 +178,8 @@ func Write(w io.Writer, r Report, style table.Style) error {
 		out.WriteString("no check failed, but a change has not finished; see above\n")
 	case len(r.Denials) > 0:
 		out.WriteString("no check failed, but clients were denied; see above\n")
+	case slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Part == "cluster" && f.Subject == "jobs" && f.State == Advice }):
+		out.WriteString("no check failed, but a job needs attention; see above\n")
 	default:
 		out.WriteString("no problems found\n")
 	}

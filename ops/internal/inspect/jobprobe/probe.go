@@ -44,6 +44,11 @@ func Rebuild(job inventory.Job) string {
 	return "`ops job rebuild " + job.Name + "`, which recounts only the records that topic " + job.Topic + " still retains"
 }
 
+// FromSnapshots returns the fix for a calculator whose files are damaged.
+func FromSnapshots(job inventory.Job) string {
+	return "`ops job rebuild " + job.Name + " --from-snapshots`, which keeps the published totals"
+}
+
 // Run inspects a job whose unit is installed. It reads the journal only if crashed is true.
 func Run(ctx context.Context, on remote.Runner, job inventory.Job, crashed bool) (Problem, error) {
 	ctx, cancel := timeout.Limit(ctx, probeTimeout)
@@ -96,6 +101,9 @@ func evaluate(job inventory.Job, output string) (Problem, error) {
 		}, nil
 	}
 	message := exitMessage(journal)
+	if cause, damaged := strings.CutSuffix(message, "; "+request.DamageAdvice); damaged {
+		return Problem{cause, FromSnapshots(job)}, nil
+	}
 	if strings.Contains(message, request.RebuildCommand) {
 		return Problem{strings.ReplaceAll(message, request.RebuildCommand, "`ops job rebuild "+job.Name+"`"), Rebuild(job)}, nil
 	}

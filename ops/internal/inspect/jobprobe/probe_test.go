@@ -45,6 +45,7 @@ func TestRun(t *testing.T) {
 		{"empty token", ": >job/http-token", "", "too short", "creates a new token"},
 		{"refusal at the start", "", start + refusal + start, rebuild + " (or run once with --rebuild if the job is not managed by weir)", rebuild},
 		{"refusal after loading", "", start + loaded + refusal + start + loaded, `a "long" cause`, rebuild},
+		{"damaged", "", start + strings.Replace(refusal, request.RebuildAdvice, "; "+request.DamageAdvice, 1), "cause", "top --from-snapshots"},
 		{"recovered", "", start + refusal + start + loaded, "", ""},
 		{"killed after a recovery", "", start + refusal + start + loaded + exit, "", ""},
 		{"another error", "", start + "time=1 level=ERROR msg=failed error=\"no space\" next=\"free it\"\n" + exit, "no space; free it", ""},

@@ -138,3 +138,20 @@ func TestFindChoosesACalculator(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestWrite_RealSite(t *testing.T) {
+	long := strings.Repeat("/forum/general", 4)
+	ranking := web.Top{Latest: new(time.Now().Add(-73 * time.Hour)), Rejected: 7, Incomplete: true}
+	for _, end := range []string{"/first", "/second", "/a" + long, "/b" + long} {
+		ranking.Pages = append(ranking.Pages, web.Page{Page: long + end})
+	}
+	var out strings.Builder
+	if err := Write(&out, ranking, table.Style{}); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"/first", "/second", "/a/", "/b/", "7 records rejected", "latest visit 3 days ago", "may omit visits"} {
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("got %s, want %q", &out, want)
+		}
+	}
+}

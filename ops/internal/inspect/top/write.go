@@ -7,6 +7,7 @@ import (
 	"math/big"
 	"strconv"
 	"strings"
+	"time"
 
 	"weir/jobs/popularity/web"
 	"weir/ops/internal/ui/table"
@@ -17,8 +18,9 @@ import (
 func Write(w io.Writer, top web.Top, style table.Style) error {
 	t := table.Table{Style: style}
 	t.Head("RANK", "PAGE", "POPULARITY", "", "CLICKS", "STAY", "LIKES")
+	names := shortNames(top.Pages)
 	for i, p := range top.Pages {
-		t.Row(strconv.Itoa(i+1), truncate(p.Page), rounded(p.Popularity), bar(p.Popularity, top.Pages[0].Popularity, style), rounded(p.Clicks), rounded(p.Stay), rounded(p.Likes))
+		t.Row(strconv.Itoa(i+1), names[i], rounded(p.Popularity), bar(p.Popularity, top.Pages[0].Popularity, style), rounded(p.Clicks), rounded(p.Stay), rounded(p.Likes))
 	}
 	if _, err := t.WriteTo(w); err != nil {
 		return err
@@ -29,6 +31,15 @@ func Write(w io.Writer, top web.Top, style table.Style) error {
 	}
 	if top.Stale {
 		state += "; " + style.Bad("Kafka is not responding")
+	}
+	if top.Rejected > 0 {
+		state += "; " + phrase.Count(top.Rejected, "record") + " rejected"
+	}
+	if top.Latest != nil {
+		state += "; latest visit " + phrase.Ago(time.Since(*top.Latest))
+	}
+	if top.Incomplete {
+		state += "\n" + style.Bad("this view may omit visits that had expired when the calculator was recovered")
 	}
 	_, err := fmt.Fprintln(w, "\n"+state)
 	return err
@@ -52,11 +63,23 @@ func WriteCSV(w io.Writer, top web.Top) error {
 // maxPageIDLen is the number of characters at which a page ID is truncated.
 const maxPageIDLen = 40
 
-func truncate(page string) string {
-	if r := []rune(page); len(r) > maxPageIDLen {
-		return string(r[:maxPageIDLen-3]) + "..."
+// shortNames omits the middle of long page IDs. IDs that would then look the same are kept in full.
+func shortNames(pages []web.Page) []string {
+	const head, gap = 12, "..."
+	names, uses := make([]string, len(pages)), map[string]int{}
+	for i, p := range pages {
+		names[i] = p.Page
+		if r := []rune(p.Page); len(r) > maxPageIDLen {
+			names[i] = string(r[:head]) + gap + string(r[len(r)-(maxPageIDLen-head-len(gap)):])
+		}
+		uses[names[i]]++
 	}
-	return page
+	for i, name := range names {
+		if uses[name] > 1 {
+			names[i] = pages[i].Page
+		}
+	}
+	return names
 }
 
 // rounded rounds a decimal string to two decimal places for display.

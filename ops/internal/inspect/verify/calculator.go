@@ -24,7 +24,7 @@ const (
 	// calculatorMargin allows for a commit, its publication and the arrival of new messages, which the
 	// article's producer sends every 5 s.
 	calculatorMargin = 8 * time.Second
-	// recountLimit is the maximum number of records recounted per partition. That takes a few seconds and puts
+	// recountLimit is the maximum number of records in the increments of a partition. That takes a few seconds and puts
 	// negligible load on the cluster.
 	recountLimit = 100_000
 )
@@ -59,7 +59,7 @@ func checkCalculator(ctx context.Context, c *checker, job inventory.Job, r *reco
 		return nil
 	}
 	r.fail(c.evalWatch(*w, limit)...)
-	c.recountAll(ctx, client, w, r)
+	c.recountIncrements(ctx, client, w, r)
 	return w
 }
 
@@ -79,57 +79,37 @@ func (c *checker) evalWatch(w recount.Watch, limit time.Duration) (f []report.Fi
 	return f
 }
 
-// recountAll recounts each span and compares the result with the published totals. It recounts from the
-// calculator's first offset if those records are still retained and within recountLimit.
-func (c *checker) recountAll(ctx context.Context, client sarama.Client, w *recount.Watch, r *recorder) {
-	good, bad, pages, whole := 0, 0, 0, 0
+// recountIncrements recounts each span, and compares the result with the published increments.
+func (c *checker) recountIncrements(ctx context.Context, client sarama.Client, w *recount.Watch, r *recorder) {
+	read := 0
 	for _, p := range slices.Sorted(maps.Keys(w.Spans.ByPartition)) {
 		one := w.Spans.ByPartition[p]
-		from, all := one.From, recount.NewRecount()
-		isWhole := one.Recountable(w.Input.Start[p], recountLimit)
-		if isWhole {
-			from = one.First
-		} else if one.Records() == 0 {
-			r.note("job %s: partition %d received no messages between two snapshots", w.Job.Name, p)
-			continue
-		}
-		r.setActivity("recounting %s-%d from offset %d to %d", w.Job.Topic, p, from, one.Until)
-		counted, newest := recount.NewRecount(), time.Time{}
-		err := records.Range{Topic: w.Job.Topic, Partition: p, From: from, To: one.Until}.Read(ctx, client, func(m *sarama.ConsumerMessage) {
-			all.Add(string(m.Value))
-			if m.Timestamp.After(newest) {
-				newest = m.Timestamp
-			}
-			if m.Offset >= one.From {
-				counted.Add(string(m.Value))
+		r.setActivity("recounting %s-%d from offset %d to %d", w.Job.Topic, p, one.From, one.Until)
+		counted, newest := one.NewRecount(), int64(0)
+		err := records.Range{Topic: w.Job.Topic, Partition: p, From: one.From, To: one.Until}.Read(ctx, client, func(m *sarama.ConsumerMessage) {
+			if read++; counted.Add(m.Offset, m.Value) {
+				newest = max(newest, m.Timestamp.UnixMilli())
 			}
 		})
-		if records.IsOffsetDeleted(err) {
-			r.fail(report.Unchecked(w.Job.Machine, "the totals of job "+w.Job.Name, fmt.Errorf("retention deleted offset %d of partition %d during the recount", from, p)))
-			continue
-		}
-		if err != nil {
+		switch diff := cmp.Or(recount.DescribeMismatch(one.Claimed, counted.Pages), one.Jump); {
+		case records.IsOffsetDeleted(err):
+			r.fail(report.Unchecked(w.Job.Machine, "the totals of job "+w.Job.Name, fmt.Errorf("retention deleted offset %d of partition %d during the recount", one.From, p)))
+		case err != nil:
 			r.fail(c.jobFinding(w.Job, "a readable topic", "%v", err))
-			continue
+		case diff != "":
+			r.fail(c.wrongTotals(w.Job, p, one.From, one.Until, diff))
 		}
-		diff := cmp.Or(recount.DescribeMismatch(one.Claimed, counted.Pages), one.Jump)
-		if isWhole {
-			diff = cmp.Or(diff, one.Contradiction(all))
-			whole++
-		}
-		if diff != "" {
-			f := c.jobFinding(w.Job, "totals that match an independent recount", "partition %d, offsets %d to %d: %s", p, from, one.Until, diff)
-			if w.Job.Kind == kindCalculator {
-				f.Next = "look for the cause with `ops job logs " + w.Job.Name + "`, then run " + jobprobe.Rebuild(w.Job)
-			}
-			r.fail(f)
-		}
-		w.Record(p, all.Good, isWhole, newest)
-		good, bad, pages = good+all.Good, bad+all.Bad, pages+len(all.Pages)
+		w.Record(p, counted, newest)
 	}
-	if w.ExpectsInput && w.Spans.Records() > 0 && good+bad == 0 {
+	if w.ExpectsInput && w.Spans.Records() > 0 && read == 0 {
 		r.fail(c.jobFinding(w.Job, "recountable messages between two snapshots", "none of the %d messages could be recounted", w.Spans.Records()))
 	}
-	r.note("job %s on %s: recounted %d messages in %d partitions (%d page totals, %d invalid records); %d partitions recounted in full",
-		w.Job.Name, w.Job.Machine, good, len(w.Spans.ByPartition), pages, bad, whole)
+}
+
+func (c *checker) wrongTotals(job inventory.Job, partition int32, from, until int64, diff string) report.Finding {
+	f := c.jobFinding(job, "totals that match an independent recount", "partition %d, offsets %d to %d: %s", partition, from, until, diff)
+	if job.Kind == kindCalculator {
+		f.Next = "look for the cause with `ops job logs " + job.Name + "`, then run " + jobprobe.Rebuild(job)
+	}
+	return f
 }

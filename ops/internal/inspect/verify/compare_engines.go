@@ -13,11 +13,11 @@ import (
 )
 
 // compareEngines compares the results that Go calculators and calculators of other kinds have published for the
-// same topic. watches holds each job's observed results, or nil if a job has none.
+// same topic. watches holds each job's observed results.
 func (c *checker) compareEngines(ctx context.Context, watches []*recount.Watch, r *recorder) {
 	for _, other := range watches {
 		for _, inGo := range watches {
-			if other == nil || inGo == nil || other.Job.Kind == kindCalculator || inGo.Job.Kind != kindCalculator || other.Job.Topic != inGo.Job.Topic {
+			if other.Job.Kind == kindCalculator || inGo.Job.Kind != kindCalculator || other.Job.Topic != inGo.Job.Topic {
 				continue
 			}
 			if client, err := c.Client(ctx); err == nil { // checkCalculator has already reported any error
@@ -47,14 +47,18 @@ func (c *checker) compareTotals(ctx context.Context, client sarama.Client, a, b 
 			continue
 		}
 		r.setActivity("comparing jobs %s and %s at offset %d of %s-%d", a.Job.Name, b.Job.Name, to.Until, a.Job.Topic, p)
-		between := recount.NewRecount()
-		err := records.Range{Topic: a.Job.Topic, Partition: p, From: from.Until, To: to.Until}.Read(ctx, client, func(m *sarama.ConsumerMessage) { between.Add(string(m.Value)) })
+		between := to.NewRecount()
+		err := records.Range{Topic: a.Job.Topic, Partition: p, From: from.Until, To: to.Until}.Read(ctx, client, func(m *sarama.ConsumerMessage) { between.Add(m.Offset, m.Value) })
 		if err != nil {
 			r.fail(c.jobFinding(ahead.Job, "a readable topic", "%v", err))
 			failed = true
 			continue
 		}
 		compared, diff := from.Compare(to, between)
+		if diff != "" && !from.SameGrammar(to) {
+			why = "they began to accept padded numbers at different offsets"
+			continue
+		}
 		if diff != "" {
 			r.fail(c.jobFinding(ahead.Job, "the same totals as job "+behind.Job.Name, "partition %d at offset %d: %s", p, to.Until, diff))
 			failed = true

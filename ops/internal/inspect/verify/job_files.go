@@ -63,7 +63,7 @@ func (c *checker) queryState(ctx context.Context, job inventory.Job, r *recorder
 	switch {
 	case err != nil, code == http.StatusOK:
 	case code == request.StatusDamaged:
-		return jobprobe.Problem{Found: "its state is damaged, and the totals are only in memory: " + text, Fix: jobprobe.Rebuild(job)}, nil
+		return jobprobe.Problem{Found: "its state is damaged, and the totals are only in memory: " + text, Fix: jobprobe.FromSnapshots(job)}, nil
 	case code == http.StatusNotFound:
 		r.warn("the state of job " + job.Name + " was not checked, because its program is too old; `ops up` upgrades it")
 	default:

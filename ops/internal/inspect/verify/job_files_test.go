@@ -19,7 +19,7 @@ func TestQueryState(t *testing.T) {
 	job := inventory.Job{Name: "top", Machine: "node1", MetricsAddress: "127.0.0.1:9400"}
 	for code, want := range map[int]string{
 		http.StatusOK:                 `fix "", 0 warnings, error <nil>`,
-		request.StatusDamaged:         "fix \"`ops job rebuild top`",
+		request.StatusDamaged:         "fix \"`ops job rebuild top --from-snapshots`",
 		http.StatusNotFound:           `fix "", 1 warnings, error <nil>`,
 		http.StatusServiceUnavailable: `fix "", 0 warnings, error reason`,
 	} {

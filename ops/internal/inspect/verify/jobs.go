@@ -3,6 +3,7 @@ package verify
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -26,10 +27,13 @@ const (
 
 // checkJobs passes if all job units are running, producers receive acknowledgements, calculators serve their
 // web pages, and the published totals match an independent recount. The recount is exact for each partition and
-// page. It covers the records added by the latest publications, and all records since counting began if there
-// are at most 100,000 per partition. Spark and Go jobs that count the same topic must have equal totals at
+// page. It covers all retained records if time permits or with --recount-all, and otherwise only the
+// latest increments. Visits that have expired cannot be proved. It warns if most recent records are rejected.
+// Spark and Go jobs that count the same topic must have equal totals at
 // equal offsets. The files of producers and Go calculators must also allow a restart.
-func checkJobs(ctx context.Context, c *checker, r *recorder) {
+func checkJobs(whole context.Context, c *checker, r *recorder) {
+	ctx, cancel := context.WithTimeout(whole, c.scaled(jobsLimit)) // only the recount may take longer
+	defer cancel()
 	r.setActivity("waiting for jobs to make progress")
 	states, _ := c.states(ctx, time.Time{}) // fails only if the check has timed out
 	var wg sync.WaitGroup
@@ -40,21 +44,38 @@ func checkJobs(ctx context.Context, c *checker, r *recorder) {
 			continue // further checks would only report the same failure
 		}
 		r.addMachines(job.Machine)
-		wg.Go(func() { watches[i] = c.checkJob(ctx, job, r) })
+		wg.Go(func() {
+			if watches[i] = c.checkJob(ctx, job, r); watches[i] != nil || c.passive && job.SnapshotTopic != "" {
+				c.checkRejected(ctx, job, r)
+			}
+		})
 	}
 	wg.Wait()
+	watches = distinctResults(watches)
 	c.compareEngines(ctx, watches, r)
+	for _, w := range watches {
+		wg.Go(func() { c.recountAll(whole, w, r) })
+	}
+	wg.Wait()
 	summary := phrase.Count(len(c.cluster.Jobs), "job") + " running"
 	if !c.passive {
 		var all recount.Evidence
 		for _, w := range watches {
-			if w != nil {
-				all.Add(w.Evidence)
-			}
+			all.Add(w.Evidence)
 		}
 		summary += "; " + all.Summary(time.Now())
 	}
 	r.summarize("%s", summary)
+}
+
+// distinctResults returns one watch for each snapshot topic, which the instances of a calculator share.
+func distinctResults(watches []*recount.Watch) (all []*recount.Watch) {
+	for _, w := range watches {
+		if w != nil && !slices.ContainsFunc(all, func(other *recount.Watch) bool { return other.Job.SnapshotTopic == w.Job.SnapshotTopic }) {
+			all = append(all, w)
+		}
+	}
+	return all
 }
 
 // checkJob checks a job that was not stopped. It returns the observed snapshots, or nil if there are none.

@@ -46,6 +46,9 @@ type Options struct {
 	Updating bool
 	// AfterChange turns the findings that a successful update can leave into warnings; see [report.Finding.Tolerated].
 	AfterChange bool
+	// RecountAll exempts the recount of a calculator's input from all timeouts. Progress, if set, receives its progress.
+	RecountAll bool
+	Progress   func(string)
 }
 
 // With returns the options with the stack's unfinished procedures.
@@ -65,6 +68,9 @@ func (o Options) Validate() error {
 		if !slices.Contains(Names(), name) {
 			return &UsageError{fmt.Sprintf("unknown check %q (available: %s)", name, strings.Join(Names(), ", "))}
 		}
+	}
+	if o.RecountAll && !o.chosen("jobs") {
+		return &UsageError{"--recount-all requires the check jobs"}
 	}
 	if o.Timeout < 0 {
 		return &UsageError{fmt.Sprintf("invalid --timeout %s: must be positive", o.Timeout)}
@@ -177,6 +183,9 @@ type checker struct {
 	cluster inventory.Cluster
 	// ctx is the context of the whole run. It bounds the queries that checks share.
 	ctx context.Context
+	// unlimited is like ctx, but without the timeout. It is nil unless Options.RecountAll is set.
+	unlimited context.Context
+	progress  func(string)
 	// run is the run ID, which distinguishes this run's messages from those of other runs.
 	run string
 	// timeoutFactor multiplies all timeouts. Values below 1 are treated as 1.
@@ -227,10 +236,15 @@ func newChecker(ctx context.Context, s *opsconn.Session, o Options) (*checker, c
 	limit := cmp.Or(o.Timeout, timeout.Scaled(ctx, RunLimit))
 	timeoutFactor := max(timeout.Factor(ctx), limit.Seconds()/RunLimit.Seconds())
 	limited, cancel := context.WithTimeout(timeout.With(ctx, timeoutFactor), limit)
+	var unlimited context.Context
+	if o.RecountAll {
+		unlimited = timeout.With(ctx, timeoutFactor)
+	}
 	return &checker{
 		Session: s, cluster: s.Cluster, ctx: limited, run: newRunID(time.Now()), timeoutFactor: timeoutFactor,
 		archives: o.Archives, unfinished: o.Unfinished, afterChange: o.AfterChange, crashes: cmp.Or(o.Crashes, &CrashHistory{}),
-		zooKeeperData: o.ZooKeeperData, stopped: func() bool { return ctx.Err() != nil },
+		zooKeeperData: o.ZooKeeperData,
+		stopped:       func() bool { return ctx.Err() != nil }, unlimited: unlimited, progress: o.Progress,
 	}, cancel
 }
 
@@ -298,6 +312,9 @@ func (one check) skipped(why string) report.Result {
 func (one check) do(ctx context.Context, c *checker) report.Result {
 	started := time.Now()
 	limit := c.scaled(one.limit)
+	if one.of == ofJobs && c.unlimited != nil {
+		ctx, limit = c.unlimited, recountAllLimit
+	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	r := &recorder{stopped: c.stopped, afterChange: c.afterChange}

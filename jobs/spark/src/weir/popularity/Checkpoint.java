@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.FSDataInputStream;
 import org.apache.hadoop.fs.FileStatus;
@@ -32,10 +33,20 @@ final class Checkpoint {
 
     /** Returns the ID of the last committed batch, whose totals and results are complete. */
     OptionalLong lastBatch() throws IOException {
+        return lastIn("commits");
+    }
+
+    /** Returns the end offsets of the last planned batch, which Spark replays unless it is committed. */
+    SortedMap<Integer, Long> plannedOffsets() throws IOException {
+        OptionalLong batch = lastIn("offsets");
+        return batch.isPresent() ? offsets(batch.getAsLong()) : new TreeMap<>();
+    }
+
+    private OptionalLong lastIn(String log) throws IOException {
         try {
-            FileStatus[] commits = files.listStatus(new Path(directory, "commits"));
-            return Arrays.stream(commits)
-                    .map(commit -> commit.getPath().getName())
+            FileStatus[] batches = files.listStatus(new Path(directory, log));
+            return Arrays.stream(batches)
+                    .map(batch -> batch.getPath().getName())
                     .filter(name -> name.matches("[0-9]+"))
                     .mapToLong(Long::parseLong)
                     .max();

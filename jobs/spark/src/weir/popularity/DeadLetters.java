@@ -21,11 +21,13 @@ final class DeadLetters {
     private final SparkSession spark;
     private final Brokers brokers;
     private final Arguments arguments;
+    private final Grammar grammar;
 
-    DeadLetters(SparkSession spark, Brokers brokers, Arguments arguments) {
+    DeadLetters(SparkSession spark, Brokers brokers, Arguments arguments, Grammar grammar) {
         this.spark = spark;
         this.brokers = brokers;
         this.arguments = arguments;
+        this.grammar = grammar;
     }
 
     /** Sends the invalid records in the given partitions and offset range. A replayed batch resends them with the same keys. */
@@ -38,7 +40,7 @@ final class DeadLetters {
                 .option("startingOffsets", Offsets.format(arguments.topic(), only(partitions, from)))
                 .option("endingOffsets", Offsets.format(arguments.topic(), only(partitions, next)))
                 .load();
-        Visits.of(records)
+        Visits.of(records, grammar)
                 .where("reason is not null")
                 .selectExpr(
                         "concat(partition, '/', offset) as key",

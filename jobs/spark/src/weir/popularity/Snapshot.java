@@ -20,7 +20,8 @@ final class Snapshot {
     /** Completes a partition's publication. The record key is PARTITION. */
     record Marker(
             String clusterId, String topic, String topicId, String state, long epoch, int partition,
-            long firstOffset, long nextOffset, long from, int changes, int pages, Sums total) {}
+            long firstOffset, long nextOffset, long from, int changes, int pages, Sums total,
+            int grammar, long grammarFrom, int leaderEpoch) {}
 
     /** The most popular pages across all partitions. */
     record Top(

@@ -29,8 +29,9 @@ final class SnapshotTopic implements AutoCloseable {
     private final String topic;
     private final int partitions;
     private final Identity identity;
+    private final Grammar grammar;
 
-    SnapshotTopic(Brokers brokers, String topic, Identity identity) {
+    SnapshotTopic(Brokers brokers, String topic, Identity identity, Grammar grammar) {
         Properties properties = new Properties();
         properties.putAll(brokers.settings());
         properties.put(ProducerConfig.CLIENT_ID_CONFIG, "weir-popularity-spark");
@@ -39,6 +40,7 @@ final class SnapshotTopic implements AutoCloseable {
         this.topic = topic;
         this.partitions = producer.partitionsFor(topic).size();
         this.identity = identity;
+        this.grammar = grammar;
     }
 
     /**
@@ -79,7 +81,7 @@ final class SnapshotTopic implements AutoCloseable {
         }
         sent.add(producer.send(message(partition, Integer.toString(partition), new Snapshot.Marker(
                 identity.clusterId(), identity.topic(), identity.topicId(), identity.state(), 1, partition, identity.first(partition),
-                next, from, changes.size(), pages.size(partition), pages.total(partition)))));
+                next, from, changes.size(), pages.size(partition), pages.total(partition), Grammar.VERSION, grammar.from(partition), -1))));
     }
 
     /** Publishes the ranking without waiting for an acknowledgement, because the next ranking soon replaces it. */

@@ -1,7 +1,11 @@
 package weir.popularity;
 
+import java.util.regex.Pattern;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
+import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.api.java.UDF1;
+import org.apache.spark.sql.types.DataTypes;
 
 /**
  * Parses records from the input topic as visits: {@code page|clicks|minutes|like}.
@@ -11,23 +15,33 @@ import org.apache.spark.sql.Row;
  * invalid record would terminate the query.
  */
 final class Visits {
-    private static final String NUMBER = "^[+-]?([0-9]+[.]?[0-9]*|[.][0-9]+)([eE][+-]?[0-9]+)?\\z";
+    private static final String NUMBER = "^[+-]?([0-9]++[.]?[0-9]*|[.][0-9]+)([eE][+-]?[0-9]+)?\\z";
+    private static final Pattern DECIMAL = Pattern.compile(NUMBER);
 
     private Visits() {}
+
+    /** Registers the function that {@link #of} needs. */
+    static void register(SparkSession spark) {
+        spark.udf().register("plain_integer", (UDF1<String, String>) Visits::plainInteger, DataTypes.StringType);
+    }
 
     /**
      * Returns the records with the columns page, clicks, stay (in 1e-9 minutes), likes and reason.
      * The reason is null for a valid record. Tombstones are skipped.
      */
-    static Dataset<Row> of(Dataset<Row> records) {
+    static Dataset<Row> of(Dataset<Row> records, Grammar grammar) {
         return records.where("value is not null")
                 .selectExpr(
                         "topic", "partition", "offset", "timestamp", "value",
-                        "cast(value as string) as text",
+                        grammar.isStrict() + " as strict",
+                        "cast(if(not strict and substring(value, 1, 3) = x'EFBBBF', substring(value, 4), value) as string) as text",
                         "split(text, r'\\|') as fields",
                         "substring_index(text, '|', 1) as page", // split would replace invalid UTF-8
-                        "get(fields, 1) as clicksText",
-                        "get(fields, 2) as stayText",
+                        field(1) + " as clicksField",
+                        field(2) + " as stayText",
+                        field(3) + " as likeField",
+                        integer("clicksField") + " as clicksText",
+                        integer("likeField") + " as likeText",
                         // Fast path: for a plain decimal, the remaining columns are null and cost nothing.
                         "if(stayText rlike r'^[0-9]{1,7}([.][0-9]{0,9})?\\z', null, stayText) as unusual",
                         // The significant digits, and the number of them before the decimal point
@@ -41,8 +55,37 @@ final class Visits {
                         "if(clicksText rlike r'^(-0+|0*[0-9]{1,10})\\z', try_cast(clicksText as bigint), null) as clicks",
                         "case when unusual is null then cast(try_cast(stayText as decimal(16, 9)) * 1000000000 as bigint)"
                                 + " when significant = '' or size < 0 then 0 when size <= 16 then " + ROUNDED + " end as stay",
-                        "case get(fields, 3) when '1' then 1 when '0' then 0 when '-1' then -1 end as likes")
+                        "case likeText when '1' then 1 when '0' then 0 when '-1' then -1 end as likes")
                 .selectExpr("topic", "partition", "offset", "timestamp", "value", "page", "clicks", "stay", "likes", REASON);
+    }
+
+    /** Returns an expression for a numeric field without its padding. */
+    private static String field(int index) {
+        return "if(strict, get(fields, %1$d), btrim(get(fields, %1$d), ' \\t\\r\\n'))".formatted(index);
+    }
+
+    /** Returns an expression that applies {@link #plainInteger} to a column, unless it has a usual value. */
+    private static String integer(String column) {
+        return "if(strict or length(%1$s) = 1 or %1$s = '-1', %1$s, plain_integer(%1$s))".formatted(column);
+    }
+
+    /** Rewrites a decimal that equals an integer as a plain one of at most 11 digits, and returns any other text as it is. */
+    private static String plainInteger(String text) {
+        if (text == null || !DECIMAL.matcher(text).matches()) {
+            return text;
+        }
+        String[] parts = text.replaceFirst("^[+-]", "").split("[eE]");
+        String digits = parts[0].replace(".", "");
+        String significant = digits.replaceFirst("^0+", "");
+        if (significant.isEmpty()) {
+            return "0";
+        }
+        int point = parts[0].contains(".") ? parts[0].indexOf('.') : digits.length();
+        double size = point + (parts.length > 1 ? Double.parseDouble(parts[1]) : 0) - digits.length() + significant.length();
+        if (size < 1 || significant.chars().skip((long) size).anyMatch(digit -> digit != '0')) {
+            return text;
+        }
+        return (text.startsWith("-") ? "-" : "") + (significant + "0".repeat(11)).substring(0, (int) Math.min(size, 11));
     }
 
     /** Rounds half to even. Digits after the first dropped digit are collapsed into one sticky digit. */

@@ -43,6 +43,7 @@ public final class WebPagePopularityValueCalculator {
 
     /** Runs the streaming query until it fails. */
     private static void run(SparkSession spark, Arguments arguments) throws Exception {
+        Visits.register(spark);
         Path directory = new Path(arguments.stateDirectory());
         Configuration hadoop = spark.sparkContext().hadoopConfiguration();
         Identity identity;
@@ -55,12 +56,13 @@ public final class WebPagePopularityValueCalculator {
             identity = Identity.open(new Path(directory, "identity.json"), hadoop, admin, arguments.topic());
         }
         Checkpoint checkpoint = new Checkpoint(new Path(directory, "checkpoint"), hadoop, arguments.topic());
+        Grammar grammar = Grammar.open(new Path(directory, "grammar.json"), hadoop, checkpoint, arguments.topic());
         PageSums pages = new PageSums();
         OptionalLong last = checkpoint.lastBatch();
         if (last.isPresent()) {
             pages.update(checkpoint.sums(spark), checkpoint.offsets(last.getAsLong()));
         }
-        try (SnapshotTopic snapshots = new SnapshotTopic(brokers, arguments.snapshotTopic(), identity);
+        try (SnapshotTopic snapshots = new SnapshotTopic(brokers, arguments.snapshotTopic(), identity, grammar);
                 PostgresStore store = arguments.store().isEmpty() ? null : new PostgresStore(arguments.store(), identity, arguments.weights())) {
             // Republish all pages if the snapshot topic was deleted and recreated.
             Path published = new Path(directory, "published-to-" + snapshotTopicId);
@@ -69,8 +71,8 @@ public final class WebPagePopularityValueCalculator {
                 snapshots.publishAll(pages);
                 files.createNewFile(published);
             }
-            BatchResults results = new BatchResults(checkpoint, identity, pages, new DeadLetters(spark, brokers, arguments), snapshots, store);
-            StreamingQuery query = sums(visits(spark, brokers, arguments, identity))
+            BatchResults results = new BatchResults(checkpoint, identity, pages, new DeadLetters(spark, brokers, arguments, grammar), snapshots, store);
+            StreamingQuery query = sums(visits(spark, brokers, arguments, identity, grammar))
                     .writeStream()
                     .outputMode("update")
                     .option("checkpointLocation", checkpoint.location())
@@ -84,7 +86,7 @@ public final class WebPagePopularityValueCalculator {
         }
     }
 
-    private static Dataset<Row> visits(SparkSession spark, Brokers brokers, Arguments arguments, Identity identity) {
+    private static Dataset<Row> visits(SparkSession spark, Brokers brokers, Arguments arguments, Identity identity, Grammar grammar) {
         return Visits.of(spark.readStream()
                 .format("kafka")
                 .options(brokers.options())
@@ -92,7 +94,7 @@ public final class WebPagePopularityValueCalculator {
                 .option("subscribe", arguments.topic())
                 .option("startingOffsets", Offsets.format(arguments.topic(), identity.first()))
                 .option("maxOffsetsPerTrigger", arguments.maxOffsetsPerTrigger())
-                .load());
+                .load(), grammar);
     }
 
     /** Returns the running totals as {@link PageSum} rows. A row with a null page counts a partition's invalid records. */

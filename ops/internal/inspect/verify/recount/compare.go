@@ -97,34 +97,12 @@ type span struct {
 	marker snapshot.Marker
 }
 
-// Recountable reports whether every record that the calculator has counted can be recounted, meaning that all are
-// still retained and there are at most limit of them.
-func (s *span) Recountable(start, limit int64) bool {
-	return s.First >= start && s.Until-s.First <= limit
-}
+// NewRecount returns an empty recount with the grammar of the span's calculator.
+func (s *span) NewRecount() *recount { return newRecount(s.marker) }
 
-// Contradiction describes how the latest totals differ from a full recount, or returns "" if they match. It
-// compares the pages that were seen, the grand total and the number of pages.
-func (s *span) Contradiction(all *recount) string {
-	known := map[string]*totals{}
-	counted := map[string]*totals{}
-	for page, sums := range s.sums {
-		known[page], counted[page] = TotalsOf(sums), orZero(all.Pages[page])
-	}
-	total := newTotals()
-	for _, t := range all.Pages {
-		total.add(t)
-	}
-	diff := DescribeMismatch(known, counted)
-	switch {
-	case diff != "":
-		return diff
-	case !total.equal(TotalsOf(s.marker.Total)):
-		return fmt.Sprintf("grand total: published %s, recounted %s", TotalsOf(s.marker.Total), total)
-	case s.marker.Pages != len(all.Pages):
-		return fmt.Sprintf("%d pages published, %d recounted", s.marker.Pages, len(all.Pages))
-	}
-	return ""
+// SameGrammar reports whether two calculators have parsed every record by the same rules.
+func (s *span) SameGrammar(other *span) bool {
+	return max(s.NewRecount().strictUntil, s.First) == max(other.NewRecount().strictUntil, other.First)
 }
 
 // Records returns the number of offsets in the span.
@@ -166,6 +144,14 @@ func (s *spans) add(p snapshot.Publication) {
 	if p.From < s.start[p.Partition] || one.Records() > s.limit { // the publication is too old or too large to recount
 		one.From = p.NextOffset
 		clear(one.Claimed)
+	}
+}
+
+// addMarker applies a marker whose pages were not all read, unless a later one is known.
+func (s *spans) addMarker(m snapshot.Marker) {
+	if one := s.ByPartition[m.Partition]; one == nil || one.state < m.State || one.state == m.State && one.Until < m.NextOffset {
+		m.From = -1
+		s.add(snapshot.Publication{Marker: m})
 	}
 }
 

@@ -40,9 +40,9 @@ func TestDisagreement_EqualTotals(t *testing.T) {
 	second.News = map[string]snapshot.Page{"a": pageUpdate(sums(2, 5, 20, -1), sums(1, 3, 5, -1))}
 	s.add(first)
 	s.add(second)
-	counted := NewRecount()
+	counted := newRecount(snapshot.Marker{})
 	for _, record := range []string{"a|2|0.000000015|0", "a|3|0.000000005|-1", "b|2|0.000000003|-1"} {
-		counted.Add(record)
+		counted.Add(0, []byte(record))
 	}
 	if got := DescribeMismatch(s.ByPartition[0].Claimed, counted.Pages) + s.ByPartition[0].Jump; got != "" {
 		t.Errorf("got %s, want no disagreement", got)
@@ -50,8 +50,8 @@ func TestDisagreement_EqualTotals(t *testing.T) {
 }
 
 func TestDisagreement_DetectsWrongTotals(t *testing.T) {
-	counted := NewRecount()
-	counted.Add("a|2|0.000000015|1")
+	counted := newRecount(snapshot.Marker{})
+	counted.Add(0, []byte("a|2|0.000000015|1"))
 	for _, tt := range []struct {
 		name  string
 		added map[string]behavior.Sums
@@ -135,45 +135,6 @@ func TestSpans_KeepsLatestRecountableRange(t *testing.T) {
 	}
 }
 
-func TestContradiction_ComparesWithFullRecount(t *testing.T) {
-	counted := NewRecount()
-	for range 50 {
-		counted.Add("a|0|0|0")
-	}
-	counted.Add("b|3|0|1")
-	tests := []struct {
-		name   string
-		change func(p *snapshot.Publication)
-		want   string
-	}{
-		{"equal", func(*snapshot.Publication) {}, ""},
-		{"a page that was counted twice", func(p *snapshot.Publication) {
-			p.News["a"] = snapshot.Page{Sums: sums(100, 0, 0, 0)}
-		}, `page "a": published n=100`},
-		{"a page that was counted twice and not published again", func(p *snapshot.Publication) {
-			p.Total = sums(52, 6, 0, 2)
-		}, "grand total: published n=52 clicks=6"},
-		{"a missing page", func(p *snapshot.Publication) { p.Pages = 1 }, "1 pages published, 2 recounted"},
-	}
-	for _, tt := range tests {
-		t.Run(tt.name, func(t *testing.T) {
-			p := at("s1", -1, 151)
-			p.News["a"] = snapshot.Page{Sums: sums(50, 0, 0, 0)}
-			p.Total, p.Pages = sums(51, 3, 0, 1), 2
-			tt.change(&p)
-			s := NewSpans(map[int32]int64{0: 0}, 1000)
-			s.add(p)
-			got := s.ByPartition[0].Contradiction(counted)
-			if tt.want == "" && got != "" || !strings.HasPrefix(got, tt.want) {
-				t.Errorf("got %q, want %q", got, tt.want)
-			}
-			if !s.ByPartition[0].Recountable(0, 1000) || s.ByPartition[0].Recountable(101, 1000) || s.ByPartition[0].Recountable(0, 50) {
-				t.Error("want the whole to be counted where it is there, and not too much")
-			}
-		})
-	}
-}
-
 // TestCompare_TwoCalculators compares a calculator that has counted 20 records of page "a" with one that has
 // counted 10 more.
 func TestCompare_TwoCalculators(t *testing.T) {
@@ -184,9 +145,9 @@ func TestCompare_TwoCalculators(t *testing.T) {
 		s.add(p)
 		return s.ByPartition[0]
 	}
-	between := NewRecount()
+	between := newRecount(snapshot.Marker{})
 	for range 10 {
-		between.Add("a|1|0.5|1")
+		between.Add(0, []byte("a|1|0.5|1"))
 	}
 	first := counted(sums(20, 20, 0, 0), 120, 1)
 	for _, tt := range []struct {
@@ -197,8 +158,8 @@ func TestCompare_TwoCalculators(t *testing.T) {
 	}{
 		{"records added later", counted(sums(30, 30, 5_000_000_000, 10), 130, 1), between, ""},
 		{"one billionth of a minute", counted(sums(30, 30, 5_000_000_001, 10), 130, 1), between, `page "a"`},
-		{"the same offset", counted(sums(20, 20, 0, 0), 120, 1), NewRecount(), ""},
-		{"an extra page", counted(sums(20, 20, 0, 0), 120, 2), NewRecount(), "page counts differ: 2 vs. 1"},
+		{"the same offset", counted(sums(20, 20, 0, 0), 120, 1), newRecount(snapshot.Marker{}), ""},
+		{"an extra page", counted(sums(20, 20, 0, 0), 120, 2), newRecount(snapshot.Marker{}), "page counts differ: 2 vs. 1"},
 	} {
 		if pages, got := first.Compare(tt.ahead, tt.between); pages != 1 || (got == "") != (tt.want == "") || !strings.Contains(got, tt.want) {
 			t.Errorf("%s: got %q of %d pages, want %q of 1", tt.name, got, pages, tt.want)

@@ -1,34 +1,37 @@
 package recount
 
 import (
+	"cmp"
 	"fmt"
-	"maps"
 	"time"
 
+	"weir/jobs/popularity/snapshot"
 	"weir/provision/message/phrase"
 )
 
 // Evidence describes the extent of a recount. The zero value is an empty recount.
 type Evidence struct {
-	visits int
-	// pages holds the pages that were compared individually. Others are covered only by a grand total.
+	// counted is the number of visits in the published totals. Of those, visits were recounted, and expired are no longer in the topic.
+	counted, visits, expired int64
+	rejected                 int64
+	// pages maps each page to whether all its visits were recounted. It is empty if only increments were compared.
 	pages map[string]bool
-	// newest is the latest timestamp of a recounted record. Kafka 0.8 has no timestamps.
-	newest time.Time
+	// newest is the latest event time in Unix milliseconds. Kafka 0.8 has no timestamps.
+	newest int64
 	// lag is the number of records that the recounted totals did not include when the check started.
 	lag int64
 }
 
-// Record adds a recounted span to w.Evidence. whole is true if the recount began at the calculator's first offset.
-func (w *Watch) Record(partition int32, visits int, whole bool, newest time.Time) {
-	one := w.Spans.ByPartition[partition]
-	e := Evidence{visits, map[string]bool{}, newest, max(0, w.Input.End[partition]-one.Until)}
-	for page := range one.sums {
-		if whole || one.Claimed[page] != nil {
-			e.pages[page] = true
-		}
+func (w *Watch) evidenceOf(m snapshot.Marker, r *recount, newest int64) Evidence {
+	return Evidence{
+		counted: m.Total.N, visits: int64(r.Good), rejected: max(m.Rejected, int64(r.Bad)), pages: map[string]bool{},
+		newest: cmp.Or(m.Latest, newest), lag: max(0, w.Input.End[m.Partition]-m.NextOffset),
 	}
-	w.Evidence.Add(e)
+}
+
+// Record adds the recount of a span's increments to w.Evidence.
+func (w *Watch) Record(partition int32, r *recount, newest int64) {
+	w.Evidence.Add(w.evidenceOf(w.Spans.ByPartition[partition].marker, r, newest))
 }
 
 // Add merges another recount into e. A page that is in both counts once.
@@ -36,21 +39,44 @@ func (e *Evidence) Add(other Evidence) {
 	if e.pages == nil {
 		e.pages = map[string]bool{}
 	}
-	maps.Copy(e.pages, other.pages)
-	e.visits, e.lag = e.visits+other.visits, e.lag+other.lag
-	if other.newest.After(e.newest) {
-		e.newest = other.newest
+	for page, whole := range other.pages {
+		before, seen := e.pages[page]
+		e.pages[page] = whole && (before || !seen)
 	}
+	e.counted, e.visits, e.expired = e.counted+other.counted, e.visits+other.visits, e.expired+other.expired
+	e.rejected, e.lag, e.newest = e.rejected+other.rejected, e.lag+other.lag, max(e.newest, other.newest)
 }
 
 // Summary describes a recount that found no difference.
 func (e Evidence) Summary(now time.Time) string {
-	if e.visits == 0 {
+	text := e.extent()
+	if e.rejected > 0 {
+		text += ", " + phrase.Count(e.rejected, "record") + " rejected"
+	}
+	switch {
+	case e.counted == 0:
+		return text
+	case e.newest > 0:
+		return text + ", latest visit " + phrase.Ago(now.Sub(time.UnixMilli(e.newest)))
+	}
+	return text + ", " + phrase.Count(e.lag, "record") + " behind the topic"
+}
+
+func (e Evidence) extent() string {
+	part, pages := fmt.Sprintf("%d of %s recounted", e.visits, phrase.Count(e.counted, "visit")), phrase.Count(len(e.pages), "page")
+	switch {
+	case e.counted == 0:
 		return "nothing to recount"
+	case e.visits+e.expired < e.counted || len(e.pages) == 0:
+		return part + ", only increments compared (see --recount-all)"
+	case e.expired == 0:
+		return fmt.Sprintf("%s recounted, totals match for %s", phrase.Count(e.visits, "visit"), pages)
 	}
-	recency := phrase.Count(e.lag, "record") + " behind the topic"
-	if e.newest.Unix() > 0 {
-		recency = fmt.Sprintf("latest visit %s ago", max(0, now.Sub(e.newest)).Round(time.Second))
+	proved := 0
+	for _, whole := range e.pages {
+		if whole {
+			proved++
+		}
 	}
-	return fmt.Sprintf("%s recounted, totals match for %s, %s", phrase.Count(e.visits, "visit"), phrase.Count(len(e.pages), "page"), recency)
+	return fmt.Sprintf("%s, %d expired and cannot be proved, totals proved for %d of %s", part, e.expired, proved, pages)
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"weir/jobs/behavior"
+	"weir/jobs/popularity/snapshot"
 )
 
 func TestParseReference(t *testing.T) {
@@ -47,7 +48,7 @@ func TestParseReference(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			_, visit, ok := parseReference(tt.record)
+			_, visit, ok := parseReference(tt.record, true)
 			if ok != tt.ok {
 				t.Fatalf("parseReference(%.60q): ok is %v, want %v", tt.record, ok, tt.ok)
 			}
@@ -62,29 +63,28 @@ func TestParseReference(t *testing.T) {
 func FuzzReference(f *testing.F) {
 	for _, record := range []string{
 		"page37|5|1.5119122|-1", "p|0|.5e-9|0", "p|-0|+1.e3|1", "p|1|1000000.00000000049|1", "ü|07|0e99999999999|0", "p|1|15e-10|1", "a|b|c|d",
+		"p|1|0.5|1\r\n", "\ufeffp|1|1.|0", "p| 1.0 |\t1 | +1", "p|10e-1|1|-.1e1", "p|1.00000000001|1|1", "p|1e9|1|0e99999999999", "p|1e10|1|1",
 	} {
 		f.Add(record)
 	}
 	f.Fuzz(func(t *testing.T, record string) {
-		m, err := behavior.Parse([]byte(record))
-		page, visit, ok := parseReference(record)
-		if ok != (err == nil) {
-			t.Fatalf("%q: the calculator says %v, the reference %v", record, err, ok)
-		}
-		if !ok {
-			return
-		}
-		if page != string(m.Page) || visit.clicks != m.Clicks || visit.like != m.Like ||
-			!visit.stayNano.IsInt64() || visit.stayNano.Int64() != m.StayNano {
-			t.Errorf("%q: the calculator reads %+v, the reference %q %s", record, m, page, &visit)
+		for offset, parse := range []func([]byte) (behavior.Message, error){behavior.ParseStrict, behavior.Parse} {
+			want, got := map[string]*totals{}, newRecount(snapshot.Marker{Grammar: behavior.Grammar, GrammarFrom: 1})
+			if m, err := parse([]byte(record)); err == nil {
+				want[string(m.Page)] = TotalsOf(behavior.SumsOf(m))
+			}
+			got.Add(int64(offset), []byte(record))
+			if diff := DescribeMismatch(want, got.Pages); diff != "" {
+				t.Errorf("%q in grammar %d: got %s, want no difference", record, offset+1, diff)
+			}
 		}
 	})
 }
 
 func TestRecount_SumsByPage(t *testing.T) {
-	r := NewRecount()
+	r := newRecount(snapshot.Marker{})
 	for _, record := range []string{"a|1|0.5|1", "b|2|1|0", "a|4|0.25|-1", "broken"} {
-		r.Add(record)
+		r.Add(0, []byte(record))
 	}
 	if r.Good != 3 || r.Bad != 1 || len(r.Pages) != 2 {
 		t.Fatalf("got %d good, %d bad, %d pages, want 3, 1, 2", r.Good, r.Bad, len(r.Pages))

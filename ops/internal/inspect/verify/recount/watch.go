@@ -12,14 +12,15 @@ import (
 
 	"weir/jobs/kafkaclient"
 	"weir/jobs/popularity/snapshot"
+	"weir/jobs/popularity/snapshotlog"
 	"weir/ops/internal/topics/records"
 	"weir/provision/inventory"
 	"weir/provision/remote/timeout"
 )
 
 // snapshotTail is the number of messages read from the end of the snapshot topic. With the article's few pages,
-// that covers several minutes. With many pages it is less than one publication, and the watch waits for the
-// next ones.
+// that covers several minutes. With many pages it is less than one publication, whose marker
+// is then used without its increments.
 const snapshotTail = 2000
 
 // bounds holds the start and end offset of each partition of a topic.
@@ -49,10 +50,12 @@ type Watch struct {
 	Input        bounds
 	Spans        *spans
 	ExpectsInput bool
-	// Evidence covers the spans that were passed to Record.
+	// Evidence describes the most complete recount so far.
 	Evidence Evidence
 	// topicID is the ID of the input topic, or empty if the brokers report none.
 	topicID string
+	// markers holds the last markers when the watch started, however far back they are.
+	markers snapshotlog.Markers
 	// first holds, for each partition, the input offset covered by the latest snapshot that existed when the
 	// watch started.
 	first map[int32]int64
@@ -76,6 +79,13 @@ func (w *Watch) Follow(ctx context.Context, client sarama.Client, limit time.Dur
 	defer consumer.Close()
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
+	w.markers, err = timeout.Bounded(ctx, func() (snapshotlog.Markers, error) {
+		markers, _, err := snapshotlog.Log{Client: client, Topic: w.Job.SnapshotTopic}.Markers(ctx, slices.Collect(maps.Keys(w.Input.End)))
+		return markers, err
+	})
+	if err != nil {
+		return fmt.Errorf("find the last markers in topic %s: %w", w.Job.SnapshotTopic, err)
+	}
 	messages, complete := make(chan *sarama.ConsumerMessage), make(chan int32)
 	failures := make(chan error, len(topic.End))
 	var wg sync.WaitGroup
@@ -133,6 +143,8 @@ func (w *Watch) take(a *snapshot.Assembler, m *sarama.ConsumerMessage) error {
 	}
 	if next, complete := a.Add(message); complete && w.isInput(next.Position) {
 		w.Spans.add(next)
+	} else if message.Marker != nil && w.isInput(message.Marker.Position) {
+		w.Spans.addMarker(*message.Marker)
 	}
 	return nil
 }
@@ -156,6 +168,11 @@ func topicID(client sarama.Client, name string) (string, error) {
 func (w *Watch) markFirst() {
 	if w.first != nil {
 		return
+	}
+	for p, m := range w.markers {
+		if w.Spans.ByPartition[p] == nil && w.isInput(m.Position) {
+			w.Spans.addMarker(m)
+		}
 	}
 	w.first = map[int32]int64{}
 	for p, one := range w.Spans.ByPartition {

@@ -12,6 +12,7 @@ import (
 	"github.com/IBM/sarama"
 
 	"weir/jobs/popularity/snapshot"
+	"weir/jobs/popularity/snapshotlog"
 	"weir/provision/inventory"
 )
 
@@ -156,6 +157,21 @@ func TestWatch_IgnoresSnapshotsOfDeletedTopic(t *testing.T) {
 			all := messages(t, 0, p)
 			if err := foldAll(t, w, len(all), all...); err != nil || len(w.Spans.ByPartition) != c.want {
 				t.Errorf("%s: got %d spans and %v, want %d", c.name, len(w.Spans.ByPartition), err, c.want)
+			}
+		})
+	}
+}
+
+func TestWatch_UsesMarkerWithoutItsPages(t *testing.T) {
+	p := at("s1", 100, 150)
+	for name, tail := range map[string][]*sarama.ConsumerMessage{"after an import": messages(t, 0, p)[1:], "quiet partition": nil} {
+		synctest.Test(t, func(t *testing.T) {
+			w := watchOf(false, 150)
+			if tail == nil {
+				w.markers = snapshotlog.Markers{0: p.Marker}
+			}
+			if err := foldAll(t, w, len(tail), tail...); err != nil || len(w.Unproven(0)) > 0 {
+				t.Errorf("%s: got %v and %q, want a pass", name, err, w.Unproven(0))
 			}
 		})
 	}

@@ -1,0 +1,56 @@
+package jobs
+
+import (
+	"fmt"
+	"net/url"
+
+	"weir/infra/internal/component"
+	"weir/infra/internal/config"
+	"weir/provision/problem"
+)
+
+const (
+	// storeFlag holds the URL of a calculator's database.
+	storeFlag = "store"
+	// secretPrefix and a job's name form the key of the database's password.
+	secretPrefix = "job."
+)
+
+func usesDatabase(j config.Job) bool { return j.Kind == config.Popularity && j.Args[storeFlag] != "" }
+
+// Secrets implements [component.SecretHolder]. A password is optional, because a database may not require one.
+func (Component) Secrets() component.Secrets {
+	return component.Secrets{
+		Prefix: secretPrefix, Section: "jobs", Optional: true,
+		Values: func(c *config.Config) *map[string]config.Secret { return &c.JobSecrets },
+		Names: func(c config.Config) (names []string) {
+			for _, j := range c.Jobs {
+				if usesDatabase(j) {
+					names = append(names, j.Name)
+				}
+			}
+			return names
+		},
+	}
+}
+
+// areInstances reports whether two calculators share their state, and therefore divide the partitions between them.
+func areInstances(a, b config.Job) bool {
+	distinct := a.Args["instance"] == "" || a.Args["instance"] != b.Args["instance"]
+	return usesDatabase(a) && usesDatabase(b) && a.Args[storeFlag] == b.Args[storeFlag] && distinct
+}
+
+// passwordWarnings warns about database URLs that contain a password.
+func passwordWarnings(c config.Config) (warnings problem.List) {
+	for i, j := range c.Jobs {
+		u, err := url.Parse(j.Args[storeFlag])
+		if err != nil || !usesDatabase(j) {
+			continue
+		}
+		if _, set := u.User.Password(); set || u.Query().Has("password") {
+			warnings.Add(fmt.Sprintf("jobs[%d].args.store", i),
+				"contains a password, which the run log and every user of the machine can read; remove it, and run `ops secret set %s%s`", secretPrefix, j.Name)
+		}
+	}
+	return warnings
+}

@@ -1,0 +1,42 @@
+package stack_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"weir/infra/stack"
+)
+
+func TestJobs_DatabasePasswordAndInstances(t *testing.T) {
+	const plain = "postgres://u@db/f"
+	for _, c := range []struct {
+		first, second  string
+		valid, warning bool
+	}{
+		{plain, plain, true, false},
+		{"postgres://u:made-up@db/f", "postgres://u:made-up@db/f", true, true},
+		{plain + "?password=made-up", plain + "?password=made-up", true, true},
+		{plain, plain + "2", false, false},
+		{"", "", false, false},
+	} {
+		src := source("test")
+		src.Cluster = fmt.Appendf(nil, `{machines: [{name: a, address: 10.0.0.1}], ssh: {agent: true, insecureIgnoreHostKey: true},
+kafka: {mode: kraft, version: 4.4.0}, topics: [{name: t}],
+jobs: [{name: c, kind: popularity, machine: a, topic: t, args: {store: %q}}, {name: d, kind: popularity, machine: a, topic: t, args: {store: %q}}]}`, c.first, c.second)
+		config, err := stack.Parse(src)
+		if (err == nil) != c.valid {
+			t.Errorf("%+v: got %v, want valid: %t", c, err, c.valid)
+		}
+		if err != nil {
+			continue
+		}
+		if got := fmt.Sprint(config.Warnings()); strings.Contains(got, "ops secret set job.d") != c.warning || strings.Contains(got, "made-up") {
+			t.Errorf("%+v: got %s, want a warning without the password: %t", c, got, c.warning)
+		}
+		if got := config.UsedSecrets(); !slices.Contains(got, "job.d") {
+			t.Errorf("got the secrets %q, want job.d", got)
+		}
+	}
+}

@@ -1,0 +1,170 @@
+package popularity
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"weir/jobs/behavior"
+	"weir/jobs/fetch"
+	"weir/jobs/popularity/snapshot"
+	"weir/jobs/popularity/snapshotlog"
+	"weir/jobs/popularity/store"
+	"weir/jobs/popularity/store/disk"
+)
+
+// compacted is a snapshot topic that keeps only the last record of each key.
+type compacted struct{ snapshotlog.Contents }
+
+func newCompacted() compacted {
+	return compacted{snapshotlog.Contents{Markers: snapshotlog.Markers{}, Pages: map[int32]map[string]snapshot.Page{0: {}}}}
+}
+
+// publish writes up to atMost messages of the ledger's next publication.
+func (c compacted) publish(t *testing.T, l *Ledger, atMost int) {
+	t.Helper()
+	commit(t, l)
+	err := l.publish(0).messages(func(key string, value []byte) error {
+		m, err := snapshot.Decode([]byte(key), value)
+		switch atMost--; {
+		case err != nil || atMost < 0:
+		case m.Page != nil:
+			c.Pages[0][m.PageID] = *m.Page
+		default:
+			c.Markers[0] = *m.Marker
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// retained returns a log of values that begins at start. Each offset is a minute later than the previous one.
+func retained(start int64, values ...string) inputLog {
+	return inputLog{start, int64(len(values)), func(from, until int64, visit func(*fetch.Record)) error {
+		for offset := max(from, start); offset < until; offset++ {
+			visit(&fetch.Record{Offset: offset, Time: (offset + 1) * 60_000, Value: []byte(values[offset])})
+		}
+		return nil
+	}}
+}
+
+func (c compacted) resume(t *testing.T, in inputLog) *Ledger {
+	t.Helper()
+	one, err := resumePartition(c.Contents, 0, in)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := disk.Open(t.TempDir(), false, discardLogger())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = s.Close(context.Background()) })
+	state := resumedState{shared, map[int32]*resumedPartition{0: one}}
+	if err := errors.Join(one.rebuildBuckets(in, testKeep, testNow()), state.create(t.Context(), s)); err != nil {
+		t.Fatal(err)
+	}
+	l, err := take(t.Context(), s, shared, testKeep, testNow)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return l
+}
+
+func TestResume_ExactAfterRepeatedInterruptions(t *testing.T) {
+	random, topic, l := rand.New(rand.NewPCG(1, 2)), newCompacted(), newLedger(t, t.TempDir(), 0)
+	var input []string
+	for offset := range int64(3000) {
+		input = append(input, text(0, offset))
+	}
+	countAndPublish := func(atMost int) {
+		from := l.Position(0).Next
+		apply(t, l, 0, records(t, 0, from, from+1+random.Int64N(50)))
+		topic.publish(t, l, atMost)
+	}
+	for round := range 20 {
+		if round%3 == 0 {
+			countAndPublish(noLimit)
+		}
+		countAndPublish(random.IntN(10))
+		next := topic.Markers[0].NextOffset
+		l = topic.resume(t, retained(next, input...))
+		if want, bad := recount(t, 0, 0, next); !maps.Equal(pagesOf(l, 0), want) || l.Position(0).Rejected != int64(bad) {
+			t.Fatalf("round %d: got %v at %+v, want %v and %d rejected", round, pagesOf(l, 0), l.Position(0), want, bad)
+		}
+	}
+}
+
+// releasedTopic returns the totals of "a|1|0|0" twice, in the format of the versions with the strict grammar.
+func releasedTopic() compacted {
+	c, sums := newCompacted(), behavior.Sums{N: 2, Clicks: 2}
+	c.Markers[0] = snapshot.Marker{Position: snapshot.Position{State: "s", NextOffset: 2}, Pages: 1, Total: sums}
+	c.Pages[0]["a"] = snapshot.Page{State: "s", Next: 2, Sums: sums}
+	return c
+}
+
+func TestResume_KeepsGrammarOfUnfinishedPublication(t *testing.T) {
+	input := []string{"a|1|0|0", "a|1|0|0", "a|1|0|0\n", "a|1|0|0", "a|1|0|0\n"}
+	for name, published := range map[string]int64{"before an upgrade": 3, "after an upgrade": 4} {
+		topic := releasedTopic()
+		topic.Pages[0]["a"] = snapshot.Page{State: "s", Next: 4, Sums: behavior.Sums{N: published, Clicks: published}}
+		l := topic.resume(t, retained(2, input...))
+		apply(t, l, 0, chunkOf(t, 2, input[2:]...))
+		commit(t, l)
+		if got := pagesOf(l, 0)["a"].N; got != published+1 {
+			t.Errorf("%s: got %d visits, want %d", name, got, published+1)
+		}
+	}
+}
+
+func TestResume_RebuildsTimeViews(t *testing.T) {
+	for start := range int64(2) {
+		l := releasedTopic().resume(t, retained(start, "a|1|0|0", "a|1|0|0"))
+		if got := top(t, l, 1, testKeep.Minutes); len(got) != 1 || got[0].Sums.N != 2-start || (l.kept().IncompleteUntil > 0) != (start > 0) {
+			t.Errorf("from offset %d: got %v and %+v, want %d visits, and a notice if one has expired", start, got, l.kept(), 2-start)
+		}
+	}
+}
+
+func TestResume_RefusesUnprovenTotals(t *testing.T) {
+	for want, damage := range map[string]func(compacted, *inputLog){
+		"0 pages add up": func(c compacted, _ *inputLog) { clear(c.Pages[0]) },
+		"1 pages add up": func(c compacted, _ *inputLog) {
+			c.Pages[0]["a"] = snapshot.Page{Next: 1, Sums: behavior.Sums{N: 1, Clicks: 1}}
+		},
+		"no marker":      func(c compacted, _ *inputLog) { clear(c.Markers) },
+		"were deleted":   func(_ compacted, in *inputLog) { in.start, in.end = 3, 3 },
+		"beyond the log": func(_ compacted, in *inputLog) { in.end = 1 },
+	} {
+		topic, in := releasedTopic(), retained(1, "a|1|0|0", "a|1|0|0")
+		damage(topic, &in)
+		if _, err := resumePartition(topic.Contents, 0, in); !errors.As(err, new(unprovenError)) || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want a refusal with %q", err, want)
+		}
+	}
+}
+
+func TestWriterWatch_DetectsOtherWriters(t *testing.T) {
+	for markers, want := range map[string]bool{"s/ s/1 r/9 s/2 s/2": false, "s/2 s/": true, "s/3": true, "t/": true} {
+		w := (&startup{identity: store.Identity{State: "s", Writer: "2"}}).newWriterWatch()
+		for id := range strings.FieldsSeq(markers) {
+			state, writer, _ := strings.Cut(id, "/")
+			w.observe(&snapshot.Marker{Position: snapshot.Position{State: state}, Writer: writer})
+		}
+		if got := w.lost() != nil; got != want {
+			t.Errorf("markers %s: got detected %t, want %t", markers, got, want)
+		}
+	}
+}
+
+func TestStateAfter_IgnoresSlowClock(t *testing.T) {
+	previous := store.NewState(testNow())
+	if got := store.StateAfter(previous, time.Unix(0, 0)); got <= previous {
+		t.Errorf("got %s, want an id after %s", got, previous)
+	}
+}

@@ -1,0 +1,164 @@
+package popularity
+
+import (
+	"cmp"
+	"context"
+	"math/rand/v2"
+	"sync"
+	"time"
+
+	"weir/jobs/fetch"
+	"weir/jobs/popularity/snapshot"
+	"weir/jobs/popularity/snapshotlog"
+	"weir/jobs/popularity/store"
+)
+
+// compareWriter compares the writer of a message with a state. The result is positive if that writer is newer.
+func compareWriter(state, writer string, id store.Identity) int {
+	return cmp.Or(cmp.Compare(state, id.Published()), cmp.Compare(writer, id.Writer))
+}
+
+// writerWatch detects the markers of a calculator that has another state. Such calculators share no store, so the snapshot topic
+// decides which of them may publish: the one whose marker has the newest ID. It is safe for concurrent use.
+type writerWatch struct {
+	topic    snapshotlog.Log
+	identity store.Identity
+	// shared is the store if it tracks the owners of partitions, and otherwise nil.
+	shared store.Owner
+	// detected is closed once other is set.
+	detected chan struct{}
+	other    *snapshot.Marker
+
+	mu sync.Mutex
+	// next is nil until the topic has been read once.
+	next snapshotlog.Offsets
+	// claimed holds the input partitions that have a marker of this state.
+	claimed map[int32]bool
+}
+
+func (s *startup) newWriterWatch() *writerWatch {
+	w := &writerWatch{topic: s.snapshotLog(), identity: s.identity, next: s.ends, claimed: map[int32]bool{}, detected: make(chan struct{})}
+	w.shared, _ = s.state.(store.Owner)
+	for partition, m := range s.markers {
+		w.claimed[partition] = compareWriter(m.State, m.Writer, s.identity) == 0
+	}
+	return w
+}
+
+// observe processes the next marker. A predecessor with the same totals may publish until this state's first marker fences it.
+func (w *writerWatch) observe(m *snapshot.Marker) {
+	switch order := compareWriter(m.State, m.Writer, w.identity); {
+	case w.other != nil:
+	case order == 0:
+		w.claimed[m.Partition] = true
+	case order > 0 || w.claimed[m.Partition]:
+		w.other = m
+		close(w.detected)
+	}
+}
+
+// poll reads the new records. It ignores errors if the topic was never readable, because publishing needs only write access.
+func (w *writerWatch) poll(ctx context.Context) (err error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	limit := resumeTimeout
+	if w.next == nil {
+		limit = tryCommittedTimeout
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	w.next, err = w.topic.Read(ctx, w.next, func(r *fetch.Record) {
+		if m := snapshotlog.MarkerOf(r).Marker; m != nil {
+			w.observe(m)
+		}
+	})
+	if w.next == nil {
+		return nil
+	}
+	return err
+}
+
+// lost returns a *store.LostError if another writer was detected.
+func (w *writerWatch) lost() error {
+	select {
+	case <-w.detected:
+		return &store.LostError{Reason: "another calculator has published to topic " + w.topic.Topic}
+	default:
+		return nil
+	}
+}
+
+// Owns implements store.Owner.
+func (w *writerWatch) Owns(ctx context.Context, partition int32) error {
+	err := w.poll(ctx)
+	if err = cmp.Or(w.lost(), err); err != nil || w.shared == nil {
+		return err
+	}
+	return w.shared.Owns(ctx, partition)
+}
+
+// run polls the topic until it detects another writer or ctx is done.
+func (w *writerWatch) run(ctx context.Context) error {
+	for {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-w.detected:
+			return w.lost()
+		case <-time.After(watchInterval):
+			_ = w.poll(ctx) // the next poll reads the same records again
+		}
+	}
+}
+
+// record stores a detection, because this state's later markers can hide the other writer's from the next start.
+func (w *writerWatch) record(ctx context.Context, state store.Store) error {
+	if w.lost() == nil {
+		return nil
+	}
+	id, _, err := state.Identity(ctx)
+	if err != nil || id != w.identity { // another instance has already changed the shared state
+		return err
+	}
+	id.OverwrittenBy = w.other.State
+	return state.Begin(ctx, id, nil)
+}
+
+const (
+	// writerMargin allows for a slow commit or a restart of a running calculator.
+	writerMargin = 4 * time.Second
+	// maxWriterWait limits the wait if the interval is long. A writer that it misses is detected by its next marker.
+	maxWriterWait = time.Minute
+)
+
+// checkNoOtherWriter returns a *RefusalError if a calculator with another state publishes a ranking within two intervals. Without
+// it, a fenced calculator would take the topic back at each restart. The jitter decides between two that wait for each other.
+func (s *startup) checkNoOtherWriter(ctx context.Context) error {
+	wait := min(2*s.settings.Interval+writerMargin, maxWriterWait) + rand.N(writerMargin/2)
+	s.log.Info("checking that the previous calculator has stopped", "wait", wait.Round(time.Second))
+	from, err := s.snapshotLog().Ends(ctx)
+	if err != nil {
+		return err
+	}
+	select {
+	case <-time.After(wait):
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	if id, _, err := s.state.Identity(ctx); err != nil || id != s.identity {
+		return cmp.Or[error](err, &store.LostError{Reason: "another instance changed the state concurrently"})
+	}
+	ctx, cancel := context.WithTimeout(ctx, resumeTimeout)
+	defer cancel()
+	running := false
+	_, err = s.snapshotLog().Read(ctx, from, func(r *fetch.Record) {
+		if string(r.Key) == snapshot.TopKey {
+			m, _ := snapshot.Decode(r.Key, r.Value)
+			running = running || m.Top != nil && compareWriter(m.Top.State, m.Top.Writer, s.identity) != 0
+		}
+	})
+	if running {
+		return &RefusalError{"another calculator is publishing to topic " + s.snapshots.Name, "stop the one that is no longer needed, such as the job's service on its previous machine"}
+	}
+	return err
+}
