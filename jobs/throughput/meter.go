@@ -1,5 +1,5 @@
 // Package throughput measures the traffic of partitions with admin requests, for ops and for the exporter. Brokers have
-// byte counters only in JMX, and only for whole topics.
+// byte counters only in JMX, and only for whole topics, which hides a hot partition. Exporting them would restart the brokers.
 package throughput
 
 import (

@@ -4,6 +4,10 @@
 // [States] is a pure function: the same spec always yields the same states. [Ensemble] probes the members with
 // four-letter commands, and [Ensemble.Inspect] checks their znodes and files.
 //
+// ZooKeeper's files are parsed on the workstation, because their names and sizes do not show a missing transaction, and
+// ZooKeeper's own tools need a JVM for each file. The members' znodes are compared by their zxids. ZooKeeper's digest would
+// need another four-letter command, and therefore a restart.
+//
 // Dynamic reconfiguration and authentication are not supported.
 //
 // This package is not part of weir's public API.

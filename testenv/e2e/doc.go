@@ -4,6 +4,9 @@
 // The tests are grouped into suites, which suites_test.go lists with their scenarios. `make e2e` runs each suite
 // in a separate process. Files with the soak build tag add the long tests that `make soak` runs.
 //
+// All end-to-end suites are one package, and each runs in its own process. A package for each suite would link the Pulumi SDK
+// once per suite, and would need an exported API for the shared helpers.
+//
 // The suites create their own containers with generated keys, and remove them even after a kill. They do not touch the local
 // stack. ops verify checks the containers' free space, so a tenth of Docker's disk, or 50 GiB, must stay free. Test durations
 // are recorded in bin/times. WEIR_E2E_SYSTEM=ubuntu or debian13 replaces Debian 12 on the machines that belong to no cluster.

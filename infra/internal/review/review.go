@@ -3,6 +3,9 @@
 // The effect and the risks of each key come from the components' tables of changes, and the restarts from the same
 // comparison of desired states that a plan uses. Every difference is listed, and a risk is dropped only if the two
 // files prove that it does not apply. A change that weir cannot interpret has every risk.
+//
+// A pull request therefore needs no secret. A key or Kafka setting that is not known to be harmless needs review, because a
+// list of dangerous ones is never complete.
 package review
 
 import (

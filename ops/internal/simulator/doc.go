@@ -21,11 +21,15 @@
 //
 // `make soak SHARD=mutants` disables a seeded sample of the conditions that refuse or wait, one at a time. It logs for each
 // whether the searches find it, only its package's unit tests do, or it survives, and lists the conditions that are true in no
-// scenario. It fails if the searches miss the check for a full ISR or for the quorum, or find less than 45% of the sample, or
-// less than 65% together with the unit tests. The same shard disables every refusal and wait of the quorum's planner. To draw
+// scenario. It fails if the searches miss the check for a full ISR or for the quorum, or find too little of the sample;
+// mutants_soak_test.go has the thresholds. The same shard disables every refusal and wait of the quorum's planner. To draw
 // another sample:
 //
 //	go test -tags soak -v -timeout 0 ./ops/internal/simulator -run TestMutants_Soak -mutant-seed 2 -mutants 40
+//
+// Hazards are listed, because random scenarios rarely contain an operator's mistake. Mutants are drawn at random, because
+// chosen ones would favor the checks that the simulator is known to exercise. In the default sample of 20, the searches find 15
+// and dedicated tests find 4; the remaining one disables a check that a gate repeats.
 //
 // # Extending it
 //
@@ -65,7 +69,7 @@
 //     dynamic configs of a broker that was down. The plan of a change with several steps shows their net effect. Then every
 //     previewed file and service must change, the headlines must be logged in order, except for the last, waits and
 //     deletions, and no machine may be interrupted more than twice for each step.
-//   - ops repair changes nothing while an update is unfinished, unless a ZooKeeper member is damaged.
+//   - ops repair changes nothing while an update is unfinished, unless a ZooKeeper member or a replica is damaged.
 //   - No ZooKeeper member copies a diverged leader, loses its data without a quorum, or goes through an election with damaged files.
 //   - With kafka.rebuildThrottle, an update throttles a broker before it starts without its replicas, or warns. No throttle
 //     or demotion of a rebuild outlasts a successful update.

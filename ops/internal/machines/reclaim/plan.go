@@ -1,6 +1,9 @@
 // Package reclaim frees space on a broker that cannot start because its disk is full. Such a broker never applies a lower
 // retention, so the package deletes replicas whose leaders have shrunk, and lets the broker replicate them again. It rebuilds
 // in-sync replicas that are missing records in the same way.
+//
+// A stray directory is deleted only with evidence, because lost metadata or an unclean election also leaves one. A topic's
+// absence proves nothing, so weir looks for its RemoveTopicRecord. Offsets can be reused, so it compares leader epochs.
 package reclaim
 
 import (

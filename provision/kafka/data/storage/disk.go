@@ -1,5 +1,8 @@
 // Package storage inspects and formats the data directories of brokers and controllers.
 //
+// Damaged segments are found through the node's open files, whose positions show how long each must be. Sizes from an admin
+// request would race with retention, and omit the metadata log.
+//
 // This package is not part of weir's public API.
 package storage
 

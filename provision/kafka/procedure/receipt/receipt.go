@@ -2,6 +2,10 @@
 // the change is still present and in order, and how long writes stalled. It only does the bookkeeping; package
 // probe produces and consumes the records.
 //
+// A receipt measures the clients' experience, whereas gates rely on the cluster's own reports. Each canary partition has one
+// record in flight, so sequence numbers and offsets reveal loss, reordering and duplicates. An idempotent producer would hide
+// the duplicates.
+//
 // This package is not part of weir's public API.
 package receipt
 

@@ -8,6 +8,15 @@
 //
 // [Cluster.Plan] inspects the machines without changing them, and [Plan.Run] carries out the result.
 //
+// Formatting a replacement with a lost voter's identity would avoid writing to the log, but it needs that machine back at its
+// old address and cannot use a broker's newer log. The cost is a dependency on the log format, so only tested versions are
+// accepted. The record has a much higher epoch, so that a lost voter that returns cannot overwrite it. Until the survivors
+// lead, a file next to the log blocks ops up from every workstation. A recovery restores the installed roles, because halfway
+// through a role change no stack file describes the quorum.
+//
+// A recovery exports the time of its latest step as a metric, which the alert for unclean elections consults. A silence would
+// need access to Alertmanager, and would also hide a real election.
+//
 // This package is not part of weir's public API.
 package recovery
 
