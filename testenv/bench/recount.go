@@ -11,7 +11,7 @@ import (
 // recountRatio is the target for the time of a full recount, relative to the calculator's.
 const recountRatio = 3
 
-// recountStack continues the list of topics with those of an input, and adds its calculator.
+// recountStack continues the list of topics with an input's topics, and adds its calculator.
 const recountStack = `      - {name: %[1]s, partitions: 3, replicationFactor: 1}
       - {name: %[1]s.popularity, partitions: 1, replicationFactor: 3, config: {cleanup.policy: compact}}
       - {name: %[1]s.dead-letter, partitions: 1, replicationFactor: 3, config: {cleanup.policy: compact}}

@@ -24,7 +24,7 @@ var classes = map[string][]string{
 	},
 	"data": {
 		"Config: name requireConfirmation verify", "Machine: container replaces", "Containers: subnet memory basePort", "OS: skipChecks", "ZooKeeper: dataDir plain adopt",
-		"Kafka: mode chroot dataDir dataDirs controllerDataDir plain adopt", "Override: dataDirs", "HDFS: nameNode dataDirs", "Spark: checkpointDir",
+		"Kafka: mode chroot dataDir dataDirs controllerDataDir plain adopt startWaitSeconds", "Override: dataDirs", "HDFS: nameNode dataDirs", "Spark: checkpointDir",
 		"Mirror: groups", "Backup: keep machine", "Monitoring: prometheus retention", "Topic: name", "Job: machine",
 	},
 	"data, harmless":    {"Kafka: deleteData raiseLevels", "HDFS: deleteData", "Mirror: merge", "Topic: deleteData"},

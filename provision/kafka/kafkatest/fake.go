@@ -270,6 +270,8 @@ func (f *Fake) output(step, machine, dir string, id int32) string {
 		return text + "active\n" + ConfigLine(f.ControllerFile)
 	case step == "inspect the node's files":
 		return fmt.Sprintf("node\t%d\t1\t1\nend\n", id)
+	case step == "inspect the mounts":
+		return "end\n"
 	case step == "reading the boot id":
 		return "790dc28f-4fd3-4709-b307-0eac4f6d9369-15 no\n"
 	}

@@ -43,7 +43,7 @@ const (
 
 // Retained compares every published page with all retained records. If compacted is true, any record may have been removed.
 //
-// It reads with package fetch, as the calculator does, because sarama's consumer is several times slower. The increments are read
+// It shares package fetch with the calculator, because sarama's consumer allocates for every record. The increments are read
 // with sarama, so that a fault in fetch is still detected.
 func (w *Watch) Retained(ctx context.Context, client sarama.Client, compacted bool, progress *Progress) ([]Result, error) {
 	published, err := w.published(ctx, client)

@@ -12,7 +12,7 @@ import (
 	"weir/jobs/popularity/snapshot"
 )
 
-func TestAudit_ClaimsOnlyWhatItChecked(t *testing.T) {
+func TestAudit_ClaimsOnlyProvedTotals(t *testing.T) {
 	input := []string{"old|1|0|1", "a|1|0|0\n", "old|1|0|1", "a|1|0|0\n", "a|1|0|0", "new|1|0|0"}
 	type pages = map[string]snapshot.Page
 	page := func(next, n, clicks, like int64) snapshot.Page {
