@@ -43,7 +43,7 @@ var coverage = []struct{ feature, tests string }{
 	{"Faults in `ops status`, `doctor` and `verify`", "Verify_ReportsFaults, TestHealth_CommandsAgree_Soak, TestDamage_UnfinishedSetup_Soak"},
 	{"Damaged replicas and controllers, and harmful dynamic settings", "TestDamage_CombinedNodes_Soak, TestDamage_DedicatedControllers_Soak, TestDamage_ZooKeeper_Soak"},
 	{"Deleted, truncated and inaccessible files, and crash loops", "TestDamage_Files_Soak, TestDamage_DefaultStackFiles_Soak, TestDamage_Crashes_Soak"},
-	{"Restarts, maintenance and repairs beside damaged brokers", "TestGates_Soak, TestDamage_DuringUpdate_Soak"},
+	{"Restarts, maintenance and repairs with damaged brokers", "TestGates_Soak, TestDamage_DuringUpdate_Soak"},
 	{"Damaged and diverged ZooKeeper members, and deleted znodes", "TestDamage_Ensemble_Soak, TestDamage_TopicZnode_Soak, TestDamage_OnlyMember_Soak, TestVerify_BusyEnsemble_Soak"},
 	{"Recovering a lost stack file or state", "Recover_RebuildsStackFileWithoutRestart, TestSecuredCluster_SurvivesStateLoss_Soak"},
 	{"Machines behind NAT, disabled forwarding and `monitoring.bind`", "CloudVM_BehindNAT"},

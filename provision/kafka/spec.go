@@ -79,7 +79,7 @@ type Spec struct {
 	LogLevels map[string]string
 	// ShutdownTimeoutSeconds is how long a broker may take to stop before it is killed. The default is 180.
 	ShutdownTimeoutSeconds int
-	// StartWaitSeconds is how long a broker that lacks the ends of its logs waits for other leaders, or -1 for no limit. The default
+	// StartWaitSeconds is how long a broker that is missing the ends of its logs waits for other leaders, or -1 for no limit. The default
 	// is two minutes plus an estimate of the log recovery.
 	StartWaitSeconds int
 	// OpenFiles is the open file limit of a broker. The default and the minimum is [OpenFiles].

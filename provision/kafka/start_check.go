@@ -14,7 +14,7 @@ const (
 	maxStartWait = 7 * 24 * 60 * 60
 )
 
-// checksStarts reports whether the nodes get the start check. A plain cluster stays as the article has it, and Kafka 0.8 lacks the clients.
+// checksStarts reports whether the nodes get the start check. A plain cluster stays as the article has it, and Kafka 0.8 has no admin client.
 func (s Spec) checksStarts() bool { return !s.Plain && s.version().Features.Has(AdminProtocol) }
 
 // addStartCheck adds the start check of a node with the given unit to the state of its machine.

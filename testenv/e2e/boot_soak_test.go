@@ -203,7 +203,7 @@ func (c bootCluster) needsConsent(t *testing.T) {
 	c.wantLoss(t, o)
 }
 
-// Every log ends below its checkpoint, as the step unflushed_records of TestVM_Soak finds it.
+// Every log ends below its checkpoint. The step unflushed_records of TestVM_Soak checks this model.
 func (c bootCluster) powerCut(t *testing.T) {
 	o := c.newOutage(t, 3)
 	began := time.Now()

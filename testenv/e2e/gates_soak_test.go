@@ -17,7 +17,7 @@ func TestGates_Soak(t *testing.T) {
 		run  func(*testing.T)
 	}{
 		{"owner", c.updateWithForeignOwner}, {"renamed", c.rollWithRenamedReplica}, {"unscanned", c.rollWithoutScan},
-		{"maintenance", c.maintenanceBesideDamage}, {"two_replicas", c.repairTwoReplicas}, {"slow_member", c.slowMember},
+		{"maintenance", c.maintenanceWithDamage}, {"two_replicas", c.repairTwoReplicas}, {"slow_member", c.slowMember},
 		{"index", c.deletedIndex}, {"roll", c.rollAll},
 	} {
 		optionalStep(t, s.name, func(t *testing.T) {
@@ -71,7 +71,7 @@ func (c *filesCluster) rollWithoutScan(t *testing.T) {
 }
 
 // The repair that follows finds two brokers with different damaged partitions.
-func (c *filesCluster) maintenanceBesideDamage(t *testing.T) {
+func (c *filesCluster) maintenanceWithDamage(t *testing.T) {
 	node, other := c.damageController(t, "rm -r ledger-0 ledger-1")
 	c.attempt(t, "maintenance", "enable", other, "--yes") // the result depends on which partitions that machine leads
 	c.attempt(t, "maintenance", "disable", other, "--yes")

@@ -12,7 +12,7 @@ import (
 )
 
 // rebuildBefore precedes the update, which would refuse to restart a broker while a replica is damaged. It also runs while another update is
-// unfinished, which could otherwise never finish. A refusal only warns, because the update may restore what the rebuild needs.
+// unfinished, which could otherwise never finish. A refusal only warns, because the update may restore files that the rebuild needs.
 func (r *repairRun) rebuildBefore(ctx context.Context) error {
 	if r.flags.certificates || r.LastUnfinished() == "down" {
 		return nil

@@ -14,7 +14,7 @@ import (
 	"weir/provision/remote/parallel"
 )
 
-// LostRecords returns the checkpoints whose committed records the leaders lack, with End set to the first lost offset. Offsets prove
+// LostRecords returns the checkpoints whose committed records the leaders are missing, with End set to the first lost offset. Offsets prove
 // nothing, because a leader reuses them, so it asks where each checkpoint's leader epoch ends. It skips the partitions whose
 // leader is not among the brokers, which are addresses by ID.
 func (a *Admin) LostRecords(ctx context.Context, brokers map[int32]string, partitions []Partition, checkpoints []startcheck.Checkpoint) ([]startcheck.Checkpoint, error) {

@@ -206,7 +206,7 @@ func (a *Admin) Elect(ctx context.Context, partitions map[string][]int32) error 
 	})
 }
 
-// Responds reports whether the broker at a host:port address answers within [ProbeTimeout].
+// Responds reports whether the broker at a host:port address responds within [ProbeTimeout].
 func (a *Admin) Responds(ctx context.Context, address string) bool {
 	ctx, cancel := timeout.Limit(ctx, ProbeTimeout)
 	defer cancel()

@@ -18,7 +18,7 @@ type Checkpoint struct {
 	Shortfall
 	// TopicID is empty if it is unknown.
 	TopicID string
-	// Epoch is a leader epoch from before the crash, and is at least that of every committed record.
+	// Epoch is a leader epoch from before the crash, and is at least the epoch of every committed record.
 	Epoch int32
 	Time  time.Time
 	// Lost is true if no other replica could refill this one.

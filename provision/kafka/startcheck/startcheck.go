@@ -71,7 +71,7 @@ type Broker struct {
 	// Peers holds the host:port addresses of the other brokers, and Login the path of the client properties for them, if any.
 	Peers []string
 	Login string
-	// WaitSeconds limits the wait of a broker that lacks only the ends of its logs. It is 0 for the default.
+	// WaitSeconds limits the wait of a broker that is missing only the ends of its logs. It is 0 for the default.
 	WaitSeconds int
 }
 

@@ -15,14 +15,14 @@ import (
 
 // Wait describes a broker that its check holds back.
 type Wait struct {
-	// Bounded is true if the broker starts by itself after a time. Stuck is true if it does not, and no other broker has
+	// Bounded is true if the broker starts automatically after a time. Stuck is true if it does not, and no other broker has
 	// taken over when it could have.
 	Bounded, Stuck bool
-	// Replicas lists the incomplete replicas that the broker could lead. It omits those of an empty log directory.
+	// Replicas lists the incomplete replicas that the broker could lead. It omits the replicas of an empty log directory.
 	Replicas []Shortfall
 }
 
-// Shortfall is a range of committed offsets that a replica lacks.
+// Shortfall is a range of committed offsets that a replica is missing.
 type Shortfall struct {
 	Topic     string
 	Partition int32

@@ -70,7 +70,7 @@ func Kinds() []Kind {
 	return []Kind{{
 		Variable: "WEIR_ACCEPT_DATA_LOSS", Object: "topic", In: func(c *Consent) *[]string { return &c.AcceptDataLoss },
 		Flag: "accept-data-loss", TakesNames: true,
-		Usage: "`topics` whose records may be lost by starting a broker that lacks them, if no other replica can lead",
+		Usage: "`topics` whose records may be lost by starting a broker that is missing them, if no other replica can lead",
 	}, {
 		Variable: "WEIR_EXPIRE_RECORDS", Object: "topic", Wildcard: true, In: func(c *Consent) *[]string { return (*[]string)(&c.ExpireRecords) },
 		Flag:  "yes-delete-data",

@@ -16,7 +16,7 @@ import (
 	"weir/provision/remote/parallel"
 )
 
-// checkLostRecords fails if the leaders lack records that a broker had checkpointed as committed before it crashed.
+// checkLostRecords fails if the leaders are missing records that a broker had checkpointed as committed before it crashed.
 func checkLostRecords(ctx context.Context, c *checker, r *recorder) {
 	checkpoints := c.readCheckpoints(ctx, r)
 	if len(checkpoints) == 0 {

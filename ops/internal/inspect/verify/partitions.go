@@ -39,7 +39,7 @@ const (
 // checkPartitions passes if every partition, also of an internal topic, has a leader, has all replicas
 // in sync and satisfies min.insync.replicas. Internal topics must have three replicas. If the brokers have
 // racks, no partition may have all of its replicas in one rack. No in-sync replica may have deleted unexpired records
-// that its leader still has, and no leader may lack records that were committed before a crash.
+// that its leader still has, and no leader may be missing records that were committed before a crash.
 // No message size limit may reject every write or offset commit. The check warns about topics that need every
 // replica to accept a write.
 func checkPartitions(ctx context.Context, c *checker, r *recorder) {

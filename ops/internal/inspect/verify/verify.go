@@ -202,7 +202,7 @@ type checker struct {
 	archives bool
 	// crashes is the history of Options.
 	crashes *CrashHistory
-	// zooKeeperData is that of Options.
+	// zooKeeperData comes from Options.
 	zooKeeperData *RecentInspection
 	// unfinished is Options.Unfinished.
 	unfinished procedure.Observation

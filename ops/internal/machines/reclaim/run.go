@@ -44,7 +44,7 @@ func (b Broker) Run(ctx context.Context, f *fleet.Fleet, p Plan, pacing fleet.Pa
 	})
 }
 
-// gates are the gates of one broker's restart. Those of ops roll also wait for reassignments, which cannot finish while their target is full.
+// gates are the gates of one broker's restart. The gates of ops roll also wait for reassignments, which cannot finish while their target is full.
 type gates struct {
 	restartgate.Roll
 	broker Broker

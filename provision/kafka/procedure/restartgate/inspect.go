@@ -21,7 +21,7 @@ type Inspection struct {
 	Release   string
 }
 
-// Observed returns the source of the facts about the declared brokers, including those that the change skips.
+// Observed returns the source of the facts about the declared brokers, including brokers that the change skips.
 func (r Roll) Observed() safety.Cluster {
 	c, ids := safety.Cluster{Admin: r.Admin, Nodes: []safety.Node{}, Release: r.Inspection.Release}, r.Brokers
 	if r.unskipped != nil {

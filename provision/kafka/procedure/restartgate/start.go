@@ -64,7 +64,7 @@ func (r Roll) mayForm(ctx context.Context, starts []rollout.Start) (later []stri
 }
 
 // awaitingQuorum returns the waiting voters that have kept their identity but lost their metadata log, unless the quorum has a leader
-// from which they can fetch it. Their votes could otherwise elect a voter that lacks committed metadata.
+// from which they can fetch it. Their votes could otherwise elect a voter that is missing committed metadata.
 func (r Roll) awaitingQuorum(ctx context.Context, starts []rollout.Start, nodes []storage.Observation) (blank []string, _ error) {
 	intact := 0
 	for _, n := range nodes {

@@ -37,7 +37,7 @@ func (c Cluster) Decide(ctx context.Context, i Intent) (Decision, error) {
 	}
 }
 
-// MayChangeLeaders decides on new assignments, each of which begins with the new leader. It inspects nothing if there are none.
+// MayChangeLeaders decides on new assignments, each of which begins with the new leader. It inspects nothing for an empty list.
 func MayChangeLeaders(ctx context.Context, admin *cluster.Admin, path Path, partitions []cluster.Partition) (Decision, error) {
 	if len(partitions) == 0 {
 		return Decision{}, nil

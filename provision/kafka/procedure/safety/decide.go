@@ -100,7 +100,7 @@ func (d Decision) Err() error {
 	return backoff.Permanent(unsafeError{err})
 }
 
-// Withheld returns the first cause for each of the intent's partitions that has an objection of its own, by name.
+// Withheld returns the first cause for each of the intent's partitions that has a separate objection, by name.
 func (d Decision) Withheld() map[string]error {
 	all := map[string]error{}
 	for _, o := range slices.Backward(d.Objections) {

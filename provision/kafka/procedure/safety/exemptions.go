@@ -29,7 +29,7 @@ type situation struct {
 
 func (s situation) own() bool { return s.i.stops(s.Node.ID) }
 
-// movesLeaders reports whether the change starts new leader epochs, or takes a vote from the quorum.
+// movesLeaders reports whether the change starts new leader epochs, or stops a voter.
 func (s situation) movesLeaders() bool {
 	return s.i.Action == ChangeLeaders || slices.ContainsFunc(s.i.Nodes, func(id int32) bool { n, _ := s.f.node(id); return s.f.serves(n) })
 }

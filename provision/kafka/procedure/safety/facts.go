@@ -33,7 +33,7 @@ type Node struct {
 	BadKeyStores []string
 	// Unknown is the error of an inspection that did not complete.
 	Unknown error
-	// Unresponsive is true if the broker does not answer requests either.
+	// Unresponsive is true if the broker does not respond to requests either.
 	Unresponsive bool
 }
 

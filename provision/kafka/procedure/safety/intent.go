@@ -21,7 +21,7 @@ const (
 	ChangeLeaders
 )
 
-// Path is the procedure that asks for a decision. The zero value has no exemptions of its own.
+// Path is the procedure that asks for a decision. The zero value has no additional exemptions.
 type Path int
 
 // The paths.

@@ -32,7 +32,7 @@ func (w waiter) describe() string {
 	return phrase.List(ranges)
 }
 
-// waiters returns the waiting brokers among starts, beginning with the one that lacks the fewest records.
+// waiters returns the waiting brokers among starts, beginning with the one that is missing the fewest records.
 func (c Check) waiters(ctx context.Context, starts []rollout.Start) (all []waiter, _ error) {
 	for _, s := range starts {
 		disk, known := c.Disks[s.Machine]
