@@ -47,7 +47,7 @@ func checkStorage(s observation, r *Result) {
 		removed := func(name string) bool { return slices.Contains(s.observed.EmptyLostFound, path+"/"+name) }
 		if found := slices.DeleteFunc(slices.Clone(s.probe.nonPartitionDirs[path]), removed); len(found) > 0 {
 			// Another path in the stack file would make all brokers replicate their data again.
-			r.refuse(s, path+" contains directories that prevent the broker from starting: "+strings.Join(found, ", "), "only partition directories", "move them out of the log directory on the machine")
+			r.refuse(s, path+" contains directories that prevent the broker from starting: "+strings.Join(found, ", "), "only partition directories", "move them out of the log directory on the machine, unless `ops doctor` reports a renamed replica")
 		}
 	}
 }
