@@ -171,14 +171,13 @@ func (a dedicatedCluster) testRollingRestart(t *testing.T) {
 	l.finish(t)
 }
 
-// A controller that has lost its disk goes into a crash loop. A single up must repair it, whether or not it
-// happens to be running at the time.
+// A controller that has lost its disk waits in its start check. A single up must repair it.
 func (a dedicatedCluster) testDiskLoss(t *testing.T) {
 	before := a.brokers(t)
 	on(t, testenv.Machine{Stack: dedicatedStack, Name: "apart-4"}, `unit=weir-kafka-controller.service
 find /var/lib/weir/kafka-controller -mindepth 1 -delete
 systemctl kill --signal=KILL $unit
-until [ $(systemctl show --property=NRestarts --value $unit) -ge 3 ]; do sleep 1; done`)
+until systemctl show --property=StatusText $unit | grep -q waiting:; do sleep 1; done`)
 	a.up(t, threeControllers, "--no-verify")
 	wantAll(t, a.mustOps(t, 0, "verify", "--stack", dedicatedStack).stdout, "is healthy")
 	if after := a.brokers(t); !maps.Equal(after, before) {
