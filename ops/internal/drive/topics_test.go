@@ -6,7 +6,6 @@ import (
 
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 
-	"weir/infra/weir"
 	"weir/ops/internal/drive/state"
 	"weir/provision/kafka/data/topics"
 	"weir/provision/kafka/kafkatest"
@@ -23,7 +22,7 @@ func TestStack_RecordsTopicIDs(t *testing.T) {
 	s, err := New(p, "lab", func(ctx *pulumi.Context) error {
 		broker := map[string]any{"machine": "m1", "address": b.Address, "connection": map[string]any{"address": "127.0.0.1", "port": 1}}
 		inputs := map[string]any{"name": "t", "partitions": 1, "replicationFactor": 1, "brokers": []any{broker}}
-		return ctx.RegisterResource(state.TopicType, "t", pulumi.ToMap(inputs), &weir.Topic{})
+		return ctx.RegisterResource(state.TopicType, "t", pulumi.ToMap(inputs), &pulumi.CustomResourceState{})
 	}, func(string) {})
 	must(s, err)
 	edit := func(change func(resource state.Object)) {
