@@ -10,7 +10,7 @@ import (
 )
 
 // disruptive matches the calls that stop a service, delete a replica or change a leader without the gates of a rollout.
-var disruptive = regexp.MustCompile(`\bmachine\.StopUnit\(|\.(RunSwitch|DeleteReplicas|ElectUnclean|ElectLeaders|HandOver|Reorder|Reassign)\(|(?:[aA]dmin|adminapi|registry|\br)\.Elect\b|"systemctl restart "\+`)
+var disruptive = regexp.MustCompile(`\bmachine\.StopUnit\(|\.(RunSwitch|DeleteReplicas|ElectUnclean|ElectLeaders|Reorder|Reassign)\(|(?:[aA]dmin|adminapi|registry|\br)\.(Elect|HandOver)\b|"systemctl restart "\+`)
 
 // The ways in which a file accounts for such a call.
 const (
