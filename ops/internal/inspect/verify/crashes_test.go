@@ -96,6 +96,7 @@ func TestRun_RetryBetweenTwoCrashesFails(t *testing.T) {
 			{"ActiveState=active SubState=running MainPID=7 NRestarts=5", "restarted 5 times"},
 		} {
 			time.Sleep(time.Second)
+			synctest.Wait() // a query can outlive the previous run
 			m.properties = attempt.properties
 			if got := Run(t.Context(), s, o); got.Healthy || !strings.Contains(got.Reasons(), attempt.want) {
 				t.Errorf("%s: got healthy %t and %q, want %q", attempt.properties, got.Healthy, got.Reasons(), attempt.want)
