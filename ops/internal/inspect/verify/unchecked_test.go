@@ -154,14 +154,14 @@ func TestAssess_ProbesEachMachineOnce(t *testing.T) {
 	})
 }
 
-// countingProbes counts the scripts that inspect units or mounts.
+// countingProbes counts the scripts that inspect units or mounts, except for the scans of files.
 type countingProbes struct {
 	remote.Runner
 	count *atomic.Int32
 }
 
 func (c countingProbes) Run(ctx context.Context, s remote.Script) (remote.Result, error) {
-	if strings.Contains(s.Text, "ActiveState") && s.Step != "read ZooKeeper's files" || strings.Contains(s.Text, "inspect_mounts") {
+	if strings.Contains(s.Text, "ActiveState") && s.Step != "read ZooKeeper's files" && s.Step != "inspect the node's files" || strings.Contains(s.Text, "inspect_mounts") {
 		c.count.Add(1)
 	}
 	return c.Runner.Run(ctx, s)
