@@ -15,10 +15,10 @@ func submatches(pattern, text string) (words []string) {
 	return words
 }
 
-// suites returns the Makefile's suites, and the test functions of suites_test.go, which include the suite of `make test`.
+// suites returns the suites of `make e2e`, and the test functions of suites_test.go, which include the suite of `make test`.
 func suites(t *testing.T) []string {
 	t.Helper()
-	return append(submatches(`(?m)^SUITES +:= (.*)$`, read(t, "../Makefile")),
+	return append(submatches(`(?m)^SUITES +:= (.*)$`, read(t, "../.ci/suites.mk")),
 		submatches(`(?m)^func test(\w+)\(t \*testing\.t\)`, strings.ToLower(read(t, "../testenv/e2e/suites_test.go")))...)
 }
 

@@ -159,7 +159,7 @@ func TestMakeDown_DoesNotBuildJobs(t *testing.T) {
 
 // TestDocs_MakeTargetsAndCommandsExist checks that the make targets and ops commands in the pages exist.
 func TestDocs_MakeTargetsAndCommandsExist(t *testing.T) {
-	makefile, reference := read(t, "../Makefile"), read(t, "reference/ops.md")
+	makefile, reference := read(t, "../Makefile")+read(t, "../.ci/suites.mk"), read(t, "reference/ops.md")
 	typed := regexp.MustCompile(`(?m)(?:^ *|&& |\$\()(?:bin/)?(make|ops) ([a-z][a-z0-9]*(?:-[a-z]+)*)`)
 	for page, text := range pages(t) {
 		for _, found := range typed.FindAllStringSubmatch(code(text), -1) {

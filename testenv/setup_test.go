@@ -64,7 +64,7 @@ func (c fakeHost) setup(arguments ...string) (output string, ok bool, calls stri
 func (c fakeHost) run(program string, arguments ...string) (output string, ok bool, calls string) {
 	c.t.Helper()
 	root := filepath.Join(c.bin, "tree")
-	for _, path := range []string{"Makefile", "testenv/setup.sh", "testenv/progress.sh", "testenv/image", "ops/internal/drive/cli/installer/pulumi.mod"} {
+	for _, path := range []string{"Makefile", ".ci/suites.mk", "testenv/setup.sh", "testenv/progress.sh", "testenv/image", "ops/internal/drive/cli/installer/pulumi.mod"} {
 		from, to := filepath.Join("..", path), filepath.Join(root, path)
 		if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
 			c.t.Fatal(err)

@@ -1,5 +1,8 @@
 #!/usr/bin/env bash
 # soak.sh SHARD... runs shards of .ci/shards, for `make soak`. A failure does not stop the remaining tests.
+#
+# Each shard's log is kept in bin/soak, or in the directory WEIR_SOAK_RESULTS. The file results.tsv there gets a line with the shard, its result,
+# the commit, the start time and the seconds. With RESUME=1, a shard is skipped if its latest run has passed, even on another commit.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
@@ -27,12 +30,27 @@ run_shard() {
     return $status
 }
 
-summary='' failed=0
+logs=${WEIR_SOAK_RESULTS:-bin/soak}
+mkdir -p "$logs"
+touch "$logs/results.tsv"
+
+# record SHARD RESULT adds a result of the current run.
+record() { printf '%s\t%s\t%s\t%s\t%s\n' "$1" "$2" "$commit" "$started" $((SECONDS - began)) >>"$logs/results.tsv"; }
+
+# latest SHARD prints the shard's latest result.
+latest() { shard=$1 awk -F '\t' '$1 == ENVIRON["shard"] { last = $0 } END { print last }' "$logs/results.tsv"; }
+
+failed=0
 for shard; do
+    if [ -n "${RESUME-}" ] && [ "$(latest "$shard" | cut -f2)" = passed ]; then continue; fi
     echo "starting shard $shard"
-    began=$SECONDS result=passed
-    run_shard "$shard" || result=FAILED failed=1
-    summary+="shard $shard $result in $((SECONDS - began)) s"$'\n'
+    commit=$(git describe --always --dirty --abbrev=8 --exclude='*' 2>/dev/null || echo unknown)
+    started=$(date -u +%FT%TZ) began=$SECONDS result=passed
+    record "$shard" started # an earlier pass must not hide an interrupted run
+    run_shard "$shard" 2>&1 | tee "$logs/$shard.log" || result=FAILED failed=1
+    record "$shard" $result
 done
-printf '%s' "$summary"
+for shard; do
+    latest "$shard" | awk -F '\t' '{ print "shard", $1, $2, "in", $5, "s on commit", $3, "at", $4 }'
+done
 exit $failed

@@ -37,7 +37,7 @@ jobs:
           go-version-file: go.mod
       - run: make ${{ matrix.target }}
 
-  # The Makefile lists the suites, so a new suite gets a job without a change to this file.
+  # .ci/suites.mk lists the suites, so a new suite gets a job without a change to this file.
   suites:
     name: list the suites
     runs-on: ubuntu-24.04

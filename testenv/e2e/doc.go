@@ -40,6 +40,6 @@
 //
 //	go test ./testenv/e2e -v -run 'TestCluster/Up_RestoresDirectoryMode'
 //
-// List the scenario under a suite in suites_test.go, which defines the order. A new suite also needs an entry in SUITES in the
-// Makefile, and stack names and subnets that no other suite uses. `make check` fails if a scenario or a suite is not listed.
+// List the scenario under a suite in suites_test.go, which defines the order. A new suite also needs an entry in SUITES in
+// .ci/suites.mk, and stack names and subnets that no other suite uses. `make check` fails if a scenario or a suite is not listed.
 package e2e

@@ -3,7 +3,7 @@ package e2e
 import "testing"
 
 // This file lists every suite's scenarios in the order in which they run. A new suite must also be added to SUITES
-// in the Makefile. A test in .ci/tools/lint checks that both lists are complete.
+// in .ci/suites.mk. A test in .ci/tools/lint checks that both lists are complete.
 
 // TestArticle builds the article's cluster on three bare machines. It is the suite that `make test` runs.
 func TestArticle(t *testing.T) {

@@ -1,13 +1,17 @@
 package lint
 
 import (
+	"errors"
 	"fmt"
 	"maps"
+	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 )
 
@@ -60,6 +64,36 @@ func TestShards_ProblemsAreReported(t *testing.T) {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
 		})
+	}
+}
+
+func TestSoak_ResumeSkipsOnlyPassedShards(t *testing.T) {
+	dir := t.TempDir()
+	script := filepath.Join(dir, ".ci/tools/soak.sh")
+	const shards = "a: test ! -e interrupt || kill -KILL 0\nb: test -e fixed\n"
+	err := errors.Join(os.MkdirAll(filepath.Dir(script), 0o755), os.WriteFile(script, []byte(read(t, "../soak.sh")), 0o644),
+		os.WriteFile(filepath.Join(dir, ".ci/shards"), []byte(shards), 0o644))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, run := range []struct {
+		before, resume, started string
+		passes                  bool
+	}{
+		{"true", "1", "a b", false},
+		{"touch fixed", "1", "b", true},
+		{"true", "1", "", true},
+		{"touch interrupt", "", "a", false},
+		{"rm interrupt", "1", "a", true},
+	} {
+		cmd := exec.CommandContext(t.Context(), "sh", "-c", run.before+` && bash "$0" a b`, script)
+		cmd.Dir, cmd.Env = dir, append(os.Environ(), "WEIR_SOAK_RESULTS=", "RESUME="+run.resume)
+		cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // the shard kills its process group
+		out, err := cmd.CombinedOutput()
+		started := strings.Join(captures(regexp.MustCompile(`starting shard (\w+)`), string(out)), " ")
+		if started != run.started || (err == nil) != run.passes {
+			t.Fatalf("got the shards %q and the error %v, want %+v:\n%s", started, err, run, out)
+		}
 	}
 }
 

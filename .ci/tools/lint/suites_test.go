@@ -18,7 +18,7 @@ const (
 var (
 	testFunction     = regexp.MustCompile(`(?m)^func Test(\w+)\(\w+ \*testing\.T\)`)
 	scenarioFunction = regexp.MustCompile(`(?m)^func test([A-Z]\w*)\(\w+ \*testing\.T\)`)
-	// suiteList matches the Makefile's list of suites, and packageSuites the rule for those outside testenv/e2e.
+	// suiteList matches the list in suites.mk, and packageSuites the rule for those outside testenv/e2e.
 	suiteList     = regexp.MustCompile(`(?m)^SUITES := (.*)$`)
 	packageSuites = regexp.MustCompile(`(?m)^(suite-[a-z]+(?: suite-[a-z]+)*):$`)
 )
@@ -47,14 +47,14 @@ func TestScenarios_BelongToOneSuite(t *testing.T) {
 }
 
 func TestSuites_MatchMakefile(t *testing.T) {
-	makefile := read(t, "../../../Makefile")
+	makefile := read(t, "../../suites.mk")
 	listed := strings.Fields("article " + strings.Join(captures(suiteList, makefile), " ")) // `make test` runs the article suite
 	defined := slices.Concat(captures(testFunction, read(t, suitesFile)), captures(packageSuites, makefile))
 	defined = strings.Fields(strings.ToLower(strings.ReplaceAll(strings.Join(defined, " "), "suite-", "")))
 	slices.Sort(listed)
 	slices.Sort(defined)
 	if !slices.Equal(listed, defined) {
-		t.Errorf("the Makefile runs the suites %v, but the defined suites are %v", listed, defined)
+		t.Errorf("got the suites %v in suites.mk, want %v", listed, defined)
 	}
 }
 
