@@ -117,7 +117,7 @@ func (w *walker) removal(at position, was reflect.Value) {
 	switch old := was.Interface().(type) {
 	case config.Topic:
 		if d.Note = "the topic and its records are kept, unless the last `ops up` applied deleteData"; old.DeleteData {
-			d.Note = "deleteData is set, so the topic and all its records are deleted"
+			d.Note = "deleteData is set, so the topic and all its records are deleted; an adopted topic is deleted only with --yes-delete-data"
 		}
 	case config.Machine:
 		if old.Container {
