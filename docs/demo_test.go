@@ -64,3 +64,33 @@ func TestDocs_ExampleStacksHaveInitsSafeguards(t *testing.T) {
 		}
 	}
 }
+
+var (
+	tourStop = regexp.MustCompile(`(?m)^\d+\. .*$`)
+	// sourceLink matches a link whose text ends with a path, and captures that path and the target.
+	sourceLink = regexp.MustCompile("`([^`]+)`\\]\\(([^)]+)\\)")
+)
+
+// An installed manual has no source, so each link also shows its path. TestDocs_MentionedIdentifiersExist checks the names.
+func TestDemo_TourLinksToTheCode(t *testing.T) {
+	_, tour, _ := strings.Cut(read(t, "demo.md"), "\n## A tour of the code\n")
+	tour, _, _ = strings.Cut(tour, "\n## ")
+	var linked strings.Builder
+	for _, stop := range tourStop.FindAllString(tour, -1) {
+		links := sourceLink.FindAllStringSubmatch(stop, -1)
+		if len(links) == 0 || !codeRef.MatchString(stop) {
+			t.Errorf("got the stop %q, want a link of the form [`Name` in `file.go`](../file.go)", stop)
+		}
+		for _, l := range links {
+			if got, want := l[2], "../"+l[1]; got != want {
+				t.Errorf("got a link to %s, want %s", got, want)
+			}
+			linked.WriteString(read(t, l[2]))
+		}
+	}
+	for _, want := range []string{"golang.org/x/crypto/ssh", "\npackage producer\n", "\npackage popularity\n", "testcontainers.ContainerRequest"} {
+		if !strings.Contains(linked.String(), want) {
+			t.Errorf("got no stop whose file contains %q, want at least one", want)
+		}
+	}
+}
