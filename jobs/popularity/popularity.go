@@ -24,7 +24,7 @@
 // takes the published totals instead.
 //
 // The first marker of a resumed state fences the previous calculator, which exits. A calculator that cannot be fenced, such as an older
-// version, must be stopped first. Its markers are detected, and all totals are published again after it has stopped.
+// version, must be stopped first. Its writes are detected, and all totals are published again after it has stopped.
 //
 // # Fatal errors
 //

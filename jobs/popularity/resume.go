@@ -67,11 +67,9 @@ func (s *startup) readPublished(ctx context.Context) (*resumedState, error) {
 		return nil, s.cannotResume(unprovenError("it has no marker for the current topic " + s.input.Name))
 	}
 	r := &resumedState{identity: s.newIdentity(), partitions: map[int32]*resumedPartition{}}
-	r.identity.PublishedAs = published.Markers.State()
+	r.identity.PublishedAs = published.State()
 	for partition, m := range published.Markers {
-		if m.State != r.identity.PublishedAs {
-			delete(published.Markers, partition)
-		} else if !slices.Contains(s.input.Partitions, partition) {
+		if m.State == r.identity.PublishedAs && !slices.Contains(s.input.Partitions, partition) {
 			return nil, s.cannotResume(unprovenError(fmt.Sprintf("partition %d no longer exists", partition)))
 		}
 		r.identity.Writer = max(r.identity.Writer, store.StateAfter(m.Writer, time.Now()))
@@ -79,7 +77,7 @@ func (s *startup) readPublished(ctx context.Context) (*resumedState, error) {
 	for _, partition := range s.input.Partitions {
 		in, err := s.inputLog(ctx, partition)
 		if err == nil {
-			r.partitions[partition], err = resumePartition(published, partition, in)
+			r.partitions[partition], err = resumePartition(published, r.identity.PublishedAs, partition, in)
 		}
 		if err == nil {
 			err = r.partitions[partition].rebuildBuckets(in, s.settings.Retention, time.Now())
@@ -104,12 +102,12 @@ func (s *startup) cannotResume(err error) error {
 	return &RefusalError{fmt.Sprintf("the state is missing or outdated, and topic %s cannot replace it: %v", s.snapshots.Name, err), request.RestoreAdvice}
 }
 
-// resumePartition returns a partition's totals as of its marker.
-func resumePartition(published snapshotlog.Contents, partition int32, in inputLog) (*resumedPartition, error) {
+// resumePartition returns a partition's totals as of its marker. If that belongs to an earlier state, they are all published again.
+func resumePartition(published snapshotlog.Contents, state string, partition int32, in inputLog) (*resumedPartition, error) {
 	m, found := published.Markers[partition]
 	until := published.Until(partition)
 	switch {
-	case !found && in.start == 0: // every record can still be counted
+	case (!found || m.State != state) && in.start == 0: // every record can still be counted
 		return &resumedPartition{}, nil
 	case !found:
 		return nil, unprovenError("it has no marker, and records have expired")
@@ -124,6 +122,9 @@ func resumePartition(published snapshotlog.Contents, partition int32, in inputLo
 		Epoch: m.Epoch, First: m.FirstOffset, Next: m.NextOffset, Published: m.NextOffset, LeaderEpoch: m.LeaderEpoch,
 		Pages: int64(m.Pages), Latest: m.Latest, Grammar: behavior.Grammar, Rejected: m.Rejected,
 	}}
+	if m.State != state {
+		r.position.Published = m.FirstOffset
+	}
 	for _, page := range published.Pages[partition] {
 		r.position.Epoch = max(r.position.Epoch, page.Epoch)
 	}

@@ -56,7 +56,7 @@ func retained(start int64, values ...string) inputLog {
 
 func (c compacted) resume(t *testing.T, in inputLog) *Ledger {
 	t.Helper()
-	one, err := resumePartition(c.Contents, 0, in)
+	one, err := resumePartition(c.Contents, c.State(), 0, in)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -122,6 +122,20 @@ func TestResume_KeepsGrammarOfUnfinishedPublication(t *testing.T) {
 	}
 }
 
+func TestResume_CompletesInterruptedRepublication(t *testing.T) {
+	topic, one := releasedTopic(), behavior.Sums{N: 1, Clicks: 1}
+	topic.Markers[0] = snapshot.Marker{Position: snapshot.Position{State: "s", NextOffset: 2}, Pages: 2, Total: behavior.Sums{N: 2, Clicks: 2}}
+	topic.Pages[0]["a"] = snapshot.Page{State: "t", Next: 3, Sums: behavior.Sums{N: 2, Clicks: 2}}
+	topic.Pages[0]["b"] = snapshot.Page{State: "s", Next: 2, Sums: one}
+	l := topic.resume(t, retained(2, "a|1|0|0", "b|1|0|0", "a|1|0|0"))
+	if got, want := pagesOf(l, 0), (map[string]behavior.Sums{"a": one, "b": one}); !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+	if p := l.publish(0); len(p.pages) != 2 {
+		t.Errorf("got a publication of %d pages, want both", len(p.pages))
+	}
+}
+
 func TestResume_RebuildsTimeViews(t *testing.T) {
 	for start := range int64(2) {
 		l := releasedTopic().resume(t, retained(start, "a|1|0|0", "a|1|0|0"))
@@ -143,7 +157,7 @@ func TestResume_RefusesUnprovenTotals(t *testing.T) {
 	} {
 		topic, in := releasedTopic(), retained(1, "a|1|0|0", "a|1|0|0")
 		damage(topic, &in)
-		if _, err := resumePartition(topic.Contents, 0, in); !errors.As(err, new(unprovenError)) || !strings.Contains(err.Error(), want) {
+		if _, err := resumePartition(topic.Contents, "s", 0, in); !errors.As(err, new(unprovenError)) || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want a refusal with %q", err, want)
 		}
 	}
@@ -158,6 +172,20 @@ func TestWriterWatch_DetectsOtherWriters(t *testing.T) {
 		}
 		if got := w.lost() != nil; got != want {
 			t.Errorf("markers %s: got detected %t, want %t", markers, got, want)
+		}
+	}
+}
+
+func TestWriterWatch_DetectsStalePagesWithoutMarker(t *testing.T) {
+	for page, want := range map[string]bool{`"s","epoch":2`: false, `"s","epoch":3`: false, `"s","epoch":1`: true, `"r","epoch":9`: true} {
+		w := (&startup{identity: store.Identity{State: "s"}}).newWriterWatch()
+		record := &fetch.Record{Key: []byte("0/a"), Value: []byte(`{"state":` + page + `,"from":0,"next":1,"sums":{},"added":{}}`)}
+		if w.add(record); w.lost() != nil {
+			t.Errorf("%s: got %v before the first marker, want no detection", page, w.lost())
+		}
+		w.observe(&snapshot.Marker{Position: snapshot.Position{State: "s", Epoch: 2}})
+		if w.add(record); (w.lost() != nil) != want {
+			t.Errorf("%s: got %v, want detected: %t", page, w.lost(), want)
 		}
 	}
 }

@@ -168,6 +168,11 @@ func (s *startup) reconcile(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if s.markers == nil && restored(positions, mirrored) { // the published totals may be the only complete ones
+		if err := s.readMarkers(ctx, true); err != nil {
+			return err
+		}
+	}
 	overwritten := s.overwritten(positions)
 	if overwritten {
 		if err := s.checkNoOtherWriter(ctx); err != nil {

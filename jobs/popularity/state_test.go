@@ -8,6 +8,7 @@ import (
 	"github.com/IBM/sarama"
 
 	"weir/jobs/kafkaclient"
+	"weir/jobs/popularity/snapshotlog"
 	"weir/jobs/popularity/store"
 	"weir/jobs/popularity/store/disk"
 )
@@ -55,6 +56,10 @@ func TestReconcile_RestoredStateIsPublishedUnderNewID(t *testing.T) {
 			}
 			g, b := mockGroup(t, c.mirrored)
 			start := &startup{input: topic, snapshots: snapshots, group: g, log: discardLogger(), state: s, identity: was}
+			if err := start.reconcile(t.Context()); (err != nil) != c.restored {
+				t.Fatalf("without the snapshot topic, got %v, want an error: %t", err, c.restored)
+			}
+			start.markers = snapshotlog.Markers{}
 			err = start.reconcile(t.Context())
 			id := start.identity
 			positions, problem := s.Positions(t.Context())

@@ -48,7 +48,7 @@ func (r stalePages) observe(key string, m snapshot.Message) {
 	}
 }
 
-// writeTombstones deletes the pages of earlier states for each partition that this state is about to publish
+// writeTombstones deletes the pages that only earlier states have, for each partition that this state is about to publish
 // for the first time. The owner of partition 0 also deletes the pages and markers of partitions that no longer exist.
 // Readers ignore such messages, but nothing else would ever remove them from the topic.
 func (o *publisher) writeTombstones(ctx context.Context, all []publication) error {
@@ -66,6 +66,11 @@ func (o *publisher) writeTombstones(ctx context.Context, all []publication) erro
 	}
 	if err := cmp.Or(o.scanStalePages(ctx, stale), ctx.Err()); err != nil {
 		return fmt.Errorf("scan %s for pages from previous states: %w", o.snapshotTopic, err)
+	}
+	for _, p := range all { // if the machine is lost before it has replaced these pages, its successor needs them
+		for _, c := range p.pages {
+			delete(stale.keys[p.marker.Partition], snapshot.PageKey(p.marker.Partition, string(p.names.of(c.slot))))
+		}
 	}
 	for _, partition := range slices.Sorted(maps.Keys(stale.keys)) {
 		for keys := range slices.Chunk(slices.Sorted(maps.Keys(stale.keys[partition])), sendBatch) {

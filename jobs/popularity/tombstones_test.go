@@ -116,6 +116,8 @@ func TestTombstones_DeletePagesOfReplacedState(t *testing.T) {
 		var value []byte
 		if m.Value != nil {
 			value, _ = m.Value.Encode()
+		} else if string(key) == "0/kept" {
+			t.Errorf("got a tombstone for %s, want only its replacement", key)
 		}
 		take(key, value)
 	}

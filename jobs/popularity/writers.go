@@ -1,6 +1,7 @@
 package popularity
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"math/rand/v2"
@@ -18,41 +19,69 @@ func compareWriter(state, writer string, id store.Identity) int {
 	return cmp.Or(cmp.Compare(state, id.Published()), cmp.Compare(writer, id.Writer))
 }
 
-// writerWatch detects the markers of a calculator that has another state. Such calculators share no store, so the snapshot topic
+// writerWatch detects the messages of a calculator that has another state. Such calculators share no store, so the snapshot topic
 // decides which of them may publish: the one whose marker has the newest ID. It is safe for concurrent use.
 type writerWatch struct {
 	topic    snapshotlog.Log
 	identity store.Identity
 	// shared is the store if it tracks the owners of partitions, and otherwise nil.
 	shared store.Owner
-	// detected is closed once other is set.
+	// detected is closed once other is set to the ID under which the other calculator publishes.
 	detected chan struct{}
-	other    *snapshot.Marker
+	other    string
 
 	mu sync.Mutex
 	// next is nil until the topic has been read once.
 	next snapshotlog.Offsets
-	// claimed holds the input partitions that have a marker of this state.
-	claimed map[int32]bool
+	// claimed holds the epoch of this state's last marker for each input partition.
+	claimed map[int32]int64
+	// pageKey and pageValue are the prefixes of the last decoded page that name its partition, and its state and epoch.
+	pageKey, pageValue string
 }
 
 func (s *startup) newWriterWatch() *writerWatch {
-	w := &writerWatch{topic: s.snapshotLog(), identity: s.identity, next: s.ends, claimed: map[int32]bool{}, detected: make(chan struct{})}
+	w := &writerWatch{topic: s.snapshotLog(), identity: s.identity, next: s.ends, claimed: map[int32]int64{}, detected: make(chan struct{})}
 	w.shared, _ = s.state.(store.Owner)
 	for partition, m := range s.markers {
-		w.claimed[partition] = compareWriter(m.State, m.Writer, s.identity) == 0
+		if compareWriter(m.State, m.Writer, s.identity) == 0 {
+			w.claimed[partition] = m.Epoch
+		}
 	}
 	return w
 }
 
 // observe processes the next marker. A predecessor with the same totals may publish until this state's first marker fences it.
 func (w *writerWatch) observe(m *snapshot.Marker) {
-	switch order := compareWriter(m.State, m.Writer, w.identity); {
-	case w.other != nil:
-	case order == 0:
-		w.claimed[m.Partition] = true
-	case order > 0 || w.claimed[m.Partition]:
-		w.other = m
+	_, claimed := w.claimed[m.Partition]
+	if order := compareWriter(m.State, m.Writer, w.identity); order == 0 {
+		w.claimed[m.Partition], w.pageKey = m.Epoch, ""
+	} else if order > 0 || claimed {
+		w.detect(m.State)
+	}
+}
+
+// add processes the next record. A predecessor that cannot be fenced may overwrite pages, and be killed before its marker. Only the
+// first of a writer's consecutive pages is decoded, because nearly all pages are this calculator's own.
+func (w *writerWatch) add(r *fetch.Record) {
+	if m := snapshotlog.MarkerOf(r).Marker; m != nil {
+		w.observe(m)
+	}
+	key, _, isPage := bytes.Cut(r.Key, []byte("/"))
+	value, _, _ := bytes.Cut(r.Value, []byte(`,"from":`))
+	if !isPage || string(key) == w.pageKey && string(value) == w.pageValue {
+		return
+	}
+	w.pageKey, w.pageValue = string(key), string(value)
+	m, _ := snapshot.Decode(r.Key, r.Value)
+	epoch, claimed := w.claimed[m.Partition]
+	if claimed && m.Page != nil && cmp.Or(cmp.Compare(m.Page.State, w.identity.Published()), cmp.Compare(m.Page.Epoch, epoch)) < 0 {
+		w.detect(m.Page.State)
+	}
+}
+
+func (w *writerWatch) detect(state string) {
+	if w.lost() == nil {
+		w.other = state
 		close(w.detected)
 	}
 }
@@ -67,11 +96,7 @@ func (w *writerWatch) poll(ctx context.Context) (err error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	w.next, err = w.topic.Read(ctx, w.next, func(r *fetch.Record) {
-		if m := snapshotlog.MarkerOf(r).Marker; m != nil {
-			w.observe(m)
-		}
-	})
+	w.next, err = w.topic.Read(ctx, w.next, w.add)
 	if w.next == nil {
 		return nil
 	}
@@ -120,7 +145,7 @@ func (w *writerWatch) record(ctx context.Context, state store.Store) error {
 	if err != nil || id != w.identity { // another instance has already changed the shared state
 		return err
 	}
-	id.OverwrittenBy = w.other.State
+	id.OverwrittenBy = w.other
 	return state.Begin(ctx, id, nil)
 }
 

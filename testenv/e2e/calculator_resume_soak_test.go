@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/IBM/sarama"
 
@@ -21,7 +22,7 @@ func TestCalculator_ResumesFromSnapshots_Soak(t *testing.T) {
 		first, second, third = 0, 1, 2
 		refusal              = "another calculator is publishing"
 	)
-	released, dir := programsAt(t, "100c3350"), t.TempDir()
+	released, dirs := programsAt(t, "100c3350"), []string{t.TempDir(), t.TempDir(), t.TempDir()}
 	x := newTrial(t, "resumed", faultSeed(t))
 	for key, value := range compactable() {
 		alter(t, x.snapshots(), key, *value)
@@ -29,7 +30,7 @@ func TestCalculator_ResumesFromSnapshots_Soak(t *testing.T) {
 	quickCleaner(t)
 	start := func(instance int, programs string) {
 		x.programs = programs
-		x.startCalculatorWith(instance, "--group", x.group, "--state-dir", filepath.Join(dir, fmt.Sprint(instance)), "--snapshot-interval", "100ms")
+		x.startCalculatorWith(instance, "--group", x.group, "--state-dir", filepath.Join(dirs[instance], "state"), "--snapshot-interval", "100ms")
 	}
 	visits := 0
 	visitAndCheck := func() snapshot.Marker {
@@ -95,6 +96,24 @@ func TestCalculator_ResumesFromSnapshots_Soak(t *testing.T) {
 	if m := visitAndCheck(); m.State <= before.State {
 		t.Errorf("got state %s, want one after %s", m.State, before.State)
 	}
+
+	t.Log("a machine is lost while it publishes a restored state")
+	x.until("the publication is interrupted", func() bool {
+		x.stop(third, syscall.SIGKILL, -1)
+		from := x.endOf(x.snapshots())
+		start(second, "")
+		for deadline := time.Now().Add(floodTimeout); x.endOf(x.snapshots()) <= from+latePages/100; {
+			if time.Now().After(deadline) {
+				t.Fatalf("got no publication within %s, want one", floodTimeout)
+			}
+		}
+		x.stop(second, syscall.SIGKILL, -1)
+		interrupted := x.isMidPublish(from)
+		dirs[third] = t.TempDir()
+		start(third, "")
+		visitAndCheck()
+		return interrupted
+	})
 }
 
 func (x *trial) resume(instance int) {

@@ -135,9 +135,20 @@ func isPage(r *fetch.Record) bool { return bytes.IndexByte(r.Key, '/') >= 0 }
 // Contents holds the last record of each key.
 type Contents struct {
 	Markers Markers
-	// Pages holds the pages of each marker's state. After an interrupted publication, some are ahead of their marker.
+	// Pages holds the pages of each marker's state or a later one. After an interrupted publication, some are ahead of their marker.
 	Pages map[int32]map[string]snapshot.Page
 	Ends  Offsets
+}
+
+// State returns the ID of the newest state. It has only pages if its first publication was interrupted.
+func (c Contents) State() string {
+	state := c.Markers.State()
+	for partition := range c.Markers {
+		for _, page := range c.Pages[partition] {
+			state = max(state, page.State)
+		}
+	}
+	return state
 }
 
 // Until returns the highest input offset up to which any of a partition's totals were counted.
@@ -171,7 +182,7 @@ func (l Log) Contents(ctx context.Context) (c Contents, err error) {
 		if err := ctx.Err(); err != nil {
 			return c, err
 		}
-		if m, _ := snapshot.Decode([]byte(key), value); m.Page != nil && m.Page.State == c.Markers[m.Partition].State {
+		if m, _ := snapshot.Decode([]byte(key), value); m.Page != nil && c.Pages[m.Partition] != nil && m.Page.State >= c.Markers[m.Partition].State {
 			c.Pages[m.Partition][m.PageID] = *m.Page
 		}
 		delete(values, key)

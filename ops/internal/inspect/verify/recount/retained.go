@@ -37,7 +37,7 @@ type Result struct {
 const (
 	// concurrentPartitions bounds the memory for fetched records, which is about 12 MiB for each partition.
 	concurrentPartitions = 4
-	// replacementWait is how long a new state may take to replace the pages that it has deleted.
+	// replacementWait is how long a new state may take to replace the pages of the previous one.
 	replacementWait = 2 * time.Second
 )
 
@@ -68,14 +68,14 @@ func (w *Watch) Retained(ctx context.Context, client sarama.Client, compacted bo
 	return results, group.Wait()
 }
 
-// published reads the totals of the input topic. It reads them a second time if pages are missing.
+// published reads the totals of the input topic. It reads them a second time if a new state is replacing them.
 func (w *Watch) published(ctx context.Context, client sarama.Client) (snapshotlog.Contents, error) {
 	for again := false; ; again = true {
 		all, err := snapshotlog.Log{Client: client, Topic: w.Job.SnapshotTopic}.Contents(ctx)
 		maps.DeleteFunc(all.Markers, func(_ int32, m snapshot.Marker) bool { return !w.isInput(m.Position) })
-		complete := true
+		complete, state := true, all.State()
 		for p, m := range all.Markers {
-			complete = complete && len(all.Pages[p]) >= m.Pages
+			complete = complete && m.State == state && len(all.Pages[p]) >= m.Pages
 		}
 		if err != nil || complete || again {
 			return all, err

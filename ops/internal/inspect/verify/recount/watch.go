@@ -77,8 +77,6 @@ func (w *Watch) Follow(ctx context.Context, client sarama.Client, limit time.Dur
 		return err
 	}
 	defer consumer.Close()
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
 	w.markers, err = timeout.Bounded(ctx, func() (snapshotlog.Markers, error) {
 		markers, _, err := snapshotlog.Log{Client: client, Topic: w.Job.SnapshotTopic}.Markers(ctx, slices.Collect(maps.Keys(w.Input.End)))
 		return markers, err
@@ -86,6 +84,7 @@ func (w *Watch) Follow(ctx context.Context, client sarama.Client, limit time.Dur
 	if err != nil {
 		return fmt.Errorf("find the last markers in topic %s: %w", w.Job.SnapshotTopic, err)
 	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	messages, complete := make(chan *sarama.ConsumerMessage), make(chan int32)
 	failures := make(chan error, len(topic.End))
 	var wg sync.WaitGroup
