@@ -87,7 +87,7 @@ func TestTopic_AdoptedRecordsExpireOnlyWithConsent(t *testing.T) {
 		"written keep+create SETTING+update":        true,
 		"create recreated written SETTING+update":   true,
 		"written SETTING+consent+create":            false,
-		"exists SETTING+create":                     false,
+		"exists SETTING+create":                     true,
 		"create written SETTING+update":             false,
 		"create written refresh+SETTING+rename":     false,
 		"written keep+create update SETTING+update": false,

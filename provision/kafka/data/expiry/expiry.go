@@ -75,6 +75,8 @@ func (e Expiry) amount() string {
 		return fmt.Sprintf("can delete data in topic %s (%s)", e.Topic, e.Unknown)
 	case e.Unknown != "":
 		return fmt.Sprintf("expires an unknown number of records in topic %s (%s)", e.Topic, e.Unknown)
+	case e.TotalRecords == 0:
+		return fmt.Sprintf("shortens the retention of topic %s (it has no records yet)", e.Topic)
 	case e.Records == 0:
 		return fmt.Sprintf("shortens the retention of %s in topic %s (none expires yet)", total, e.Topic)
 	case e.Bytes == 0:

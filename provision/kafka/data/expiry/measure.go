@@ -80,7 +80,7 @@ type logs struct {
 	firstKept map[int64]map[string]int64
 }
 
-// measure returns the refusals, and the expiries of the topics that have records. If strict is set, written changes need consent too.
+// measure returns the refusals, and the expiries of the topics that have records or are adopted. If strict is set, written changes need consent too.
 func measure(ctx context.Context, admin *cluster.Admin, v cluster.View, strict bool, topics ...affected) (all []Expiry) {
 	l := readLogs(ctx, admin, v, topics)
 	for _, t := range topics {
@@ -88,7 +88,7 @@ func measure(ctx context.Context, admin *cluster.Admin, v cluster.View, strict b
 		if e := l.expiry(t); t.refusal != nil {
 			e.NeedsConsent, e.Refused = true, t.refusal.Error()
 			all = append(all, e)
-		} else if e.Records > 0 || e.Unknown != "" || e.TotalRecords > 0 && shortens {
+		} else if e.Records > 0 || e.Unknown != "" || (e.TotalRecords > 0 || t.adopted) && shortens {
 			e.NeedsConsent = e.Unwritten || e.Adopted || strict && (e.Records > 0 || e.Unknown != "")
 			all = append(all, e)
 		}
