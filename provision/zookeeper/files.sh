@@ -1,8 +1,8 @@
 # Prints the files that the member loads at its next start, as "archive" and a gzipped tar file in base64. The lines before it name
 # the directories, the incomplete snapshots, and the damage that the archive cannot show. $snapshots and $logs are the directories
 # of the running process, if they are known. It needs the functions of the unit's files.sh.
-: "${config?}" "${data:?}" "${snapshots?}" "${logs?}" "${pid?}" "${user?}"
-if [ -z "$(property FragmentPath)" ] && [ "$pid" = 0 ]; then exit 0; fi # not installed, or not adopted yet
+: "${config?}" "${data:?}" "${snapshots?}" "${logs?}" "${pid?}" "${user?}" "${fragment?}" "${program?}"
+if [ -z "$fragment" ] && [ "$pid" = 0 ]; then exit 0; fi # not installed, or not adopted yet
 setting() { sed -n "s|^$1=\(/.*[^/]\)/*\$|\1/version-2|p" -- "$config" 2>/dev/null | tail -n 1; }
 : "${snapshots:=$(setting dataDir)}" "${snapshots:=$data/version-2}" "${logs:=$(setting dataLogDir)}" "${logs:=$snapshots}"
 cd /
@@ -10,7 +10,6 @@ printf 'directories\t%s\t%s\n' "$snapshots" "$logs"
 awk -F = '{ value[$1] = $2 } END { printf "sync\t%d\n", value["tickTime"] * value["syncLimit"] }' "$config" 2>/dev/null
 installation
 needs -r "$data/myid"
-program=$(property ExecStart | sed -n 's|^{ path=\(/[^ ]*\) ;.*|\1|p')
 find "${program%/bin/*}/libs/" -name 'zookeeper-3.4.*.jar' -printf 'legacy\n' 2>/dev/null
 
 # newest_first DIRECTORY PREFIX prints "ZXID NAME" for each file, with the zxid in decimal.

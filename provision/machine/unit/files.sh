@@ -4,21 +4,38 @@
 export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
 set -f
 shown=$(systemctl show --property=User,MainPID,ActiveState,FragmentPath,ExecStart,ReadWritePaths,InvocationID -- "$unit") || exit
-property() { printf '%s\n' "$shown" | sed -n "s/^$1=//p"; }
-user=$(property User) pid=$(property MainPID)
-uid=$(id -u -- "${user:-root}") && gid=$(id -g -- "${user:-root}") || exit
+# ops status runs these scripts on every machine, and most of its time goes to starting processes, so they prefer the shell's builtins.
+user= pid=0 active= fragment= exec_start= writable= invocation=
+while IFS= read -r line; do
+  # shellcheck disable=SC2034 # for the rest of the script
+  case $line in
+  User=*) user=${line#*=} ;;
+  MainPID=*) pid=${line#*=} ;;
+  ActiveState=*) active=${line#*=} ;;
+  FragmentPath=*) fragment=${line#*=} ;;
+  ExecStart=*) exec_start=${line#*=} ;;
+  ReadWritePaths=*) writable=${line#*=} ;;
+  InvocationID=*) invocation=${line#*=} ;;
+  esac
+done <<END
+$shown
+END
+uid=$(id -u -- "${user:-root}") && gid=$(id -g -- "${user:-root}") && own_uid=$(id -u) || exit
 # shellcheck disable=SC2034 # for the rest of the script
-if [ "$(property ActiveState)" != active ]; then pid=0; fi
+if [ "$active" != active ]; then pid=0; fi
+case $exec_start in '{ path='*) program=${exec_start#*=}; program=${program%% *} ;; *) program= ;; esac
 printf 'user\t%s\n' "${user:-root}"
 
-as_user() { if [ "$(id -u)" = "$uid" ]; then "$@"; else setpriv --reuid="$uid" --regid="$gid" --init-groups -- "$@"; fi; }
+as_user() { if [ "$own_uid" = "$uid" ]; then "$@"; else setpriv --reuid="$uid" --regid="$gid" --init-groups -- "$@"; fi; }
 
 # accessible TEST PATH tests the access from the parent directory, which only the unit may be able to reach. The unit mounts the
 # directories that it uses in a home, so the permissions of their parents do not apply.
-accessible() (
+accessible() {
   case $2 in /home/* | /root/* | /run/user/*) if [ -d "$2" ]; then set -- "$1" "$2/."; fi ;; esac
   cd "${2%/*}/" && as_user test "$1" "./${2##*/}"
-)
+  set -- $?
+  cd / && return "$1"
+}
 
 # needs TEST PATH [text] reports a path that the service cannot use.
 needs() {
@@ -32,11 +49,13 @@ needs() {
 
 # installation DIRECTORY... checks the unit and the paths that it and $config name, except for these directories.
 installation() {
-  if [ -z "$(property FragmentPath)" ]; then return 0; fi
-  needs -e "$(property FragmentPath)" text
+  if [ -z "$fragment" ]; then return 0; fi
+  needs -e "$fragment" text
   # A drop-in may run the unit file's program through a shell.
-  for program in $(property ExecStart | sed -n -e 's|^{ path=\(/[^ ]*\) ;.*|\1|p' -e 's|^ExecStart=\(/[^ ]*\).*|\1|p' - "$(property FragmentPath)" 2>/dev/null | sort -u); do needs -x "$program"; done
-  for dir in $(property ReadWritePaths); do
+  case $program in /*) needs -x "$program" ;; esac
+  # shellcheck disable=SC2013 # the pattern excludes spaces
+  for wrapped in $(sed -n 's|^ExecStart=\(/[^ ]*\).*|\1|p' "$fragment" 2>/dev/null); do [ "$wrapped" = "$program" ] || needs -x "$wrapped"; done
+  for dir in $writable; do
     case " $* " in *" $dir "*) continue ;; esac
     case $dir in /*) needs -w "$dir" ;; esac
   done

@@ -115,19 +115,23 @@ row clock "$(date +%s.%N)"
 read -r up _ </proc/uptime && row uptime "$up"
 read -r load _ </proc/loadavg && row load "$load"
 row booted "$(systemctl show --value -p UserspaceTimestampMonotonic 2>/dev/null)" # a container reports its host's uptime
-nofile() { sed -n 's/^Max open files  *\([0-9a-z]*\)  *\([0-9a-z]*\).*/\'"$2"'/p' "/proc/$1/limits"; }
-row most "$(cat /proc/sys/fs/nr_open)" "$(nofile 1 2)" "$(cat /proc/sys/vm/max_map_count)"
+nofile() { soft= hard=; while read -r _ name _ soft hard _ && [ "$name" != open ]; do :; done <"/proc/$1/limits"; }
+nofile 1
+row most "$(cat /proc/sys/fs/nr_open)" "$hard" "$(cat /proc/sys/vm/max_map_count)"
 awk 'FNR > 1 && $4 == "0A" { n = split($2, a, ":"); print "listens\t" a[n] }' /proc/net/tcp /proc/net/tcp6 2>/dev/null | sort -u
 for f in /etc/systemd/system/weir-job-*.service; do if [ -e "$f" ]; then row job "${f##*/}"; fi; done
 maps() { # in a container, only the process's own user can read them
-  cat "/proc/$1/maps" || setpriv --reuid="$(stat -c %u "/proc/$1")" --regid="$(stat -c %g "/proc/$1")" --clear-groups -- cat "/proc/$1/maps"
+  cat "/proc/$1/maps" || setpriv --reuid="${2%:*}" --regid="${2#*:}" --clear-groups -- cat "/proc/$1/maps"
 }
-process() {
-  [ -d "/proc/$1" ] || return
-  set -- "$1" $(maps "$1" | awk '/ \(deleted\)$/ && /\/(bin\/java|libjvm\.so|lib\/modules)[^\/]*$/ { n++ } END { print NR, n + 0 }')
-  row process "$1" "$(sed 's/.*) //; s/ .*//' "/proc/$1/stat")" "$(stat -c %u "/proc/$1")" "$(nofile "$1" 1)" \
-    "$(ls "/proc/$1/fd" | wc -l)" "$2" "$(running_version "$1")"
-  if [ "$3" -gt 0 ]; then row replaced "$1"; fi
+count() { files=$#; [ -L "$1" ] || [ $# -gt 1 ] || files=0; }
+process() { # PID COMMAND, where the command prints its Kafka version
+  [ "$1" -gt 0 ] && read -r state <"/proc/$1/stat" || return
+  state=${state##*) } owner=$(stat -c %u:%g "/proc/$1")
+  count "/proc/$1/fd"/*
+  set -- "$1" "$("$2" "$1")" $(maps "$1" "$owner" | awk '/ \(deleted\)$/ && /\/(bin\/java|libjvm\.so|lib\/modules)[^\/]*$/ { n++ } END { print NR, n + 0 }')
+  nofile "$1"
+  row process "$1" "${state%% *}" "${owner%:*}" "$soft" "$files" "$3" "$2"
+  if [ "$4" -gt 0 ]; then row replaced "$1"; fi
 }
 ` + kafka.VersionFunctions + `disk() {
   at=$3
@@ -151,8 +155,14 @@ func (q probe) script() string {
 		b.WriteString(`)
 printf '%s\n\n' "$units" | recheck_enabled | sed 's/^/unit\t/'
 set -- $(printf '%s\n' "$units" | sed -n 's/^MainPID=//p')
-for pid; do if [ "$pid" -gt 0 ]; then process "$pid"; fi; done 2>/dev/null
 `)
+	}
+	for i, u := range q.services {
+		version := "true"
+		if u.Component == inventory.KafkaService || u.Component == inventory.ControllerService {
+			version = "running_version"
+		}
+		fmt.Fprintf(&b, "process \"${%d:-0}\" %s 2>/dev/null\n", i+1, version)
 	}
 	for i, d := range q.disks {
 		fmt.Fprintf(&b, "disk %d \"${%d:-0}\" %s 2>/dev/null\n", i, d.service+1, remote.Quote(d.Path))

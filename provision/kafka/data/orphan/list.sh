@@ -3,12 +3,23 @@
 export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
 set -f
 config=$(systemctl show --property=ExecStart -- "${unit:?}" | sed -n 's|.*kafka-server-start\.sh \(/[^ ]*\) .*|\1|p')
-setting() { sed -n "s/[[:space:]]*,[[:space:]]*/,/g; s/^$1=//p" -- "$config" | tail -n 1; }
-if [ ! -f "$config" ] || [ -n "$(setting process.roles)" ] || [ -z "$(setting log.dirs)" ]; then exit 0; fi
-printf 'broker\t%s\t%s\n' "$(setting broker.id)" "$(setting zookeeper.connect)"
+if [ ! -f "$config" ]; then exit 0; fi
+roles= dirs= id= ensemble=
+while IFS= read -r line; do
+  case $line in
+  process.roles=*) roles=${line#*=} ;;
+  log.dirs=*) dirs=${line#*=} ;;
+  broker.id=*) id=${line#*=} ;;
+  zookeeper.connect=*) ensemble=${line#*=} ;;
+  esac
+done <<END
+$(sed '/^#/d; s/[[:space:]]*,[[:space:]]*/,/g' -- "$config")
+END
+if [ -n "$roles" ] || [ -z "$dirs" ]; then exit 0; fi
+printf 'broker\t%s\t%s\n' "$id" "$ensemble"
 IFS=,
-# shellcheck disable=SC2046 # split at the commas
-find -H $(setting log.dirs) -mindepth 1 -maxdepth 2 \( -name '*.log' -o -name 're*-offset-checkpoint' \) -printf '%h\t%f\t%s\n' 2>/dev/null |
+# shellcheck disable=SC2086 # split at the commas
+find -H $dirs -mindepth 1 -maxdepth 2 \( -name '*.log' -o -name 're*-offset-checkpoint' \) -printf '%h\t%f\t%s\n' 2>/dev/null |
   awk -F '\t' '
     function word_of_last_line(file, n,    line, word) {
       while ((getline line <file) > 0) split(line, word, " ")

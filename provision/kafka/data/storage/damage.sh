@@ -4,9 +4,9 @@
 # $logs is a pattern for the names of the logs to inspect. The node's other files are inspected only if it is "*".
 # It needs the functions of the unit's files.sh.
 : "${pid?}" "${uid:?}" "${config?}" "${logs:?}"
-setting() { sed -n "s/^$1=//p" -- "$config" 2>/dev/null | tail -n 1; }
+setting() { sed -n "/^$1=/ { s///; h; }; \$ { x; /./p; }" -- "$config" 2>/dev/null; }
 if [ -z "$1" ]; then
-  config=$(property ExecStart | sed -n 's|.*kafka-server-start\.sh \(/[^ ]*\) .*|\1|p')
+  config=$(printf '%s\n' "${exec_start?}" | sed -n 's|.*kafka-server-start\.sh \(/[^ ]*\) .*|\1|p')
   if [ "$pid" = 0 ]; then echo end; exit 0; fi
   # shellcheck disable=SC2046 # weir's directories have no spaces
   set -- $(setting 'log\.dirs' | tr , ' ')
@@ -32,7 +32,7 @@ open_segments() {
 # Without --reverse, journalctl prints the first lines after --since.
 corrupt_segments() {
   if [ "$logs" != '*' ] || [ "$pid" = 0 ]; then return; fi
-  entries=$(journalctl "_SYSTEMD_INVOCATION_ID=$(property InvocationID)" --since=-1min --reverse --lines=1000 --output=cat --no-pager) || echo nojournal
+  entries=$(journalctl "_SYSTEMD_INVOCATION_ID=${invocation?}" --since=-1min --reverse --lines=1000 --output=cat --no-pager) || echo nojournal
   printf '%s\n' "$entries" |
     sed -n 's|^org\.apache\.kafka\.common\.errors\.CorruptRecordException: .* in file /.*/\([^/]*/[0-9]*\.log\)\.$|corrupt	\1|p'
 }
@@ -71,7 +71,7 @@ scan() {
 cd /
 findings() { scan "$@" | sort -u | awk '/^complete/ { complete = 1; next } { print } END { exit !complete }' || { echo 'the scan did not run to its end' >&2; return 1; }; }
 earlier=$(findings "$@") || exit
-if printf %s "$earlier" | grep -qv '^skipped'; then
+if [ -n "$earlier" ] && printf %s "$earlier" | grep -qv '^skipped'; then
   sleep 1
   later=$(findings "$@") || exit
   earlier=$(printf '%s\n' "$earlier" "$later" | sort | uniq -d)
