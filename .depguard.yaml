@@ -101,6 +101,7 @@ checks:
     - "**/ops/internal/components/**"
     - "!**/ops/internal/components/*/*cmd/*.go"
     - "**/ops/internal/inspect/{describe,doctor,status,verify}/**"
+    - "**/ops/internal/machines/{reclaim,rollcmd,trim}/**"
     - "**/ops/internal/opsconn/**"
   listMode: lax
   # drive/state only parses the state file.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"weir/infra/stack"
 	"weir/ops/internal/app"
 	"weir/ops/internal/components"
 	"weir/ops/internal/exit"
@@ -327,6 +328,7 @@ func (a commands) runRoll(ctx context.Context, s *opsconn.Session, plan rollcmd.
 		log.Write(runlog.Entry{Roll: &r})
 		begun = append(begun, record.Roll{Roll: r, Run: log.ID()})
 	}
+	f.StartContainer = stack.StartStopped
 	err := rollcmd.Run(ctx, machines, s, plan, f.Options, observers)
 	if err == nil && len(begun) > 0 {
 		save(a.Rolls(s).Finish)

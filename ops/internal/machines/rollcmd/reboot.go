@@ -10,7 +10,6 @@ import (
 
 	"github.com/cenkalti/backoff/v5"
 
-	"weir/infra/stack"
 	"weir/ops/internal/components"
 	"weir/ops/internal/opsconn"
 	"weir/provision/component/catalog"
@@ -65,13 +64,13 @@ func inspectBoots(ctx context.Context, s *opsconn.Session, names []string) map[s
 }
 
 // starter returns a function that starts a container machine again if rebooting it has stopped the container.
-func starter(s *opsconn.Session) func(ctx context.Context, name string) error {
+func (o Options) starter(s *opsconn.Session) func(ctx context.Context, name string) error {
 	return func(ctx context.Context, name string) error {
 		m, err := s.Cluster.Machine(name)
 		if err != nil || !m.Host.Container {
 			return err
 		}
-		return stack.StartStopped(ctx, s.Cluster.Name, name)
+		return o.StartContainer(ctx, s.Cluster.Name, name)
 	}
 }
 

@@ -48,6 +48,8 @@ type Options struct {
 	Timeout time.Duration
 	// Stack and Dir are the stack's name and the project directory, for the hooks.
 	Stack, Dir string
+	// StartContainer starts a stopped container machine. Reboot requires it.
+	StartContainer func(ctx context.Context, cluster, machine string) error
 }
 
 // History describes the earlier runs.
@@ -354,7 +356,7 @@ func Run(ctx context.Context, f *fleet.Fleet, s *opsconn.Session, p Plan, o Opti
 			r.OnStart = observers.Locked
 		}
 		if part.Component == Machines {
-			r.Reboots = &fleet.Reboots{Since: part.began.Began, Unreachable: part.unreachable, Start: starter(s)}
+			r.Reboots = &fleet.Reboots{Since: part.began.Began, Unreachable: part.unreachable, Start: o.starter(s)}
 		} else {
 			r.Diagnose = func(ctx context.Context, machine string, err error) error {
 				return FailFast(ctx, s, machine, part.Unit, err)
