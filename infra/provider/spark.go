@@ -182,6 +182,8 @@ type SparkJobArgs struct {
 	Config map[string]string `pulumi:"config,optional"`
 	// An offset added to the driver's ports, so that several drivers can share a machine. Defaults to 0.
 	Number *int `pulumi:"number,optional"`
+	// A value that the driver reads from the file "secret" in $CREDENTIALS_DIRECTORY.
+	Secret *string `pulumi:"secret,optional" provider:"secret"`
 }
 
 // SparkJobState holds the outputs of the SparkJob resource.

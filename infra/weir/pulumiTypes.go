@@ -2544,7 +2544,7 @@ type ClusterKafka struct {
 	Security *ClusterSecurity `pulumi:"security"`
 	// How long a broker may take to shut down. After that, it is killed, and has to recover its logs when it starts. Defaults to `180`.
 	ShutdownTimeoutSeconds *int `pulumi:"shutdownTimeoutSeconds"`
-	// How long a broker that has lost the ends of its logs waits for other brokers to lead, or `-1` for no limit. See [Power failures](docs/power-failures.md#the-bounded-wait). Defaults to two minutes plus an estimate of the log recovery.
+	// How long a broker that has lost the ends of its logs waits for other brokers to lead, from `30` to `604800`, or `-1` for no limit. See [Power failures](docs/power-failures.md#the-bounded-wait). Defaults to two minutes plus an estimate of the log recovery.
 	StartWaitSeconds *int `pulumi:"startWaitSeconds"`
 	// Adds encrypted listeners for clients and for inter-broker traffic. Use `{}` for the default ports. If omitted, nothing is encrypted.
 	Tls *ClusterTLS `pulumi:"tls"`
@@ -2647,7 +2647,7 @@ type ClusterKafkaArgs struct {
 	Security ClusterSecurityPtrInput `pulumi:"security"`
 	// How long a broker may take to shut down. After that, it is killed, and has to recover its logs when it starts. Defaults to `180`.
 	ShutdownTimeoutSeconds pulumi.IntPtrInput `pulumi:"shutdownTimeoutSeconds"`
-	// How long a broker that has lost the ends of its logs waits for other brokers to lead, or `-1` for no limit. See [Power failures](docs/power-failures.md#the-bounded-wait). Defaults to two minutes plus an estimate of the log recovery.
+	// How long a broker that has lost the ends of its logs waits for other brokers to lead, from `30` to `604800`, or `-1` for no limit. See [Power failures](docs/power-failures.md#the-bounded-wait). Defaults to two minutes plus an estimate of the log recovery.
 	StartWaitSeconds pulumi.IntPtrInput `pulumi:"startWaitSeconds"`
 	// Adds encrypted listeners for clients and for inter-broker traffic. Use `{}` for the default ports. If omitted, nothing is encrypted.
 	Tls ClusterTLSPtrInput `pulumi:"tls"`
@@ -2932,7 +2932,7 @@ func (o ClusterKafkaOutput) ShutdownTimeoutSeconds() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v ClusterKafka) *int { return v.ShutdownTimeoutSeconds }).(pulumi.IntPtrOutput)
 }
 
-// How long a broker that has lost the ends of its logs waits for other brokers to lead, or `-1` for no limit. See [Power failures](docs/power-failures.md#the-bounded-wait). Defaults to two minutes plus an estimate of the log recovery.
+// How long a broker that has lost the ends of its logs waits for other brokers to lead, from `30` to `604800`, or `-1` for no limit. See [Power failures](docs/power-failures.md#the-bounded-wait). Defaults to two minutes plus an estimate of the log recovery.
 func (o ClusterKafkaOutput) StartWaitSeconds() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v ClusterKafka) *int { return v.StartWaitSeconds }).(pulumi.IntPtrOutput)
 }
@@ -3371,7 +3371,7 @@ func (o ClusterKafkaPtrOutput) ShutdownTimeoutSeconds() pulumi.IntPtrOutput {
 	}).(pulumi.IntPtrOutput)
 }
 
-// How long a broker that has lost the ends of its logs waits for other brokers to lead, or `-1` for no limit. See [Power failures](docs/power-failures.md#the-bounded-wait). Defaults to two minutes plus an estimate of the log recovery.
+// How long a broker that has lost the ends of its logs waits for other brokers to lead, from `30` to `604800`, or `-1` for no limit. See [Power failures](docs/power-failures.md#the-bounded-wait). Defaults to two minutes plus an estimate of the log recovery.
 func (o ClusterKafkaPtrOutput) StartWaitSeconds() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v *ClusterKafka) *int {
 		if v == nil {

@@ -60,6 +60,8 @@ type SparkJob struct {
 	Number pulumi.IntPtrOutput `pulumi:"number"`
 	// The path of a lock file that lists the jars the application needs in addition to Spark's.
 	Packages pulumi.StringPtrOutput `pulumi:"packages"`
+	// A value that the driver reads from the file "secret" in $CREDENTIALS_DIRECTORY.
+	Secret pulumi.StringPtrOutput `pulumi:"secret"`
 	// The URL of a checkpoint directory that all machines share.
 	StateDir pulumi.StringPtrOutput `pulumi:"stateDir"`
 	// The reason that the last change did not finish. The next update resumes it.
@@ -98,6 +100,13 @@ func NewSparkJob(ctx *pulumi.Context,
 	if args.Name == nil {
 		return nil, errors.New("invalid value for required argument 'Name'")
 	}
+	if args.Secret != nil {
+		args.Secret = pulumi.ToSecret(args.Secret).(pulumi.StringPtrInput)
+	}
+	secrets := pulumi.AdditionalSecretOutputs([]string{
+		"secret",
+	})
+	opts = append(opts, secrets)
 	replaceOnChanges := pulumi.ReplaceOnChanges([]string{
 		"name",
 	})
@@ -173,6 +182,8 @@ type sparkJobArgs struct {
 	Number *int `pulumi:"number"`
 	// The path of a lock file that lists the jars the application needs in addition to Spark's.
 	Packages *string `pulumi:"packages"`
+	// A value that the driver reads from the file "secret" in $CREDENTIALS_DIRECTORY.
+	Secret *string `pulumi:"secret"`
 	// The URL of a checkpoint directory that all machines share.
 	StateDir *string `pulumi:"stateDir"`
 }
@@ -217,6 +228,8 @@ type SparkJobArgs struct {
 	Number pulumi.IntPtrInput
 	// The path of a lock file that lists the jars the application needs in addition to Spark's.
 	Packages pulumi.StringPtrInput
+	// A value that the driver reads from the file "secret" in $CREDENTIALS_DIRECTORY.
+	Secret pulumi.StringPtrInput
 	// The URL of a checkpoint directory that all machines share.
 	StateDir pulumi.StringPtrInput
 }
@@ -366,6 +379,11 @@ func (o SparkJobOutput) Number() pulumi.IntPtrOutput {
 // The path of a lock file that lists the jars the application needs in addition to Spark's.
 func (o SparkJobOutput) Packages() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *SparkJob) pulumi.StringPtrOutput { return v.Packages }).(pulumi.StringPtrOutput)
+}
+
+// A value that the driver reads from the file "secret" in $CREDENTIALS_DIRECTORY.
+func (o SparkJobOutput) Secret() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v *SparkJob) pulumi.StringPtrOutput { return v.Secret }).(pulumi.StringPtrOutput)
 }
 
 // The URL of a checkpoint directory that all machines share.

@@ -62,7 +62,8 @@ spark.blockManager.port %d
 		"--bootstrap-server", j.brokers, "--topic", topic, "--snapshot-topic", "spark.popularity", "--dead-letter-topic=spark.dead-letter",
 		"--state-dir", j.dir + "/state", "--store", j.store, "--interval", "500ms", "--results-interval", "1s", "--max-offsets-per-trigger", "5000"}, args...)
 	c := exec.Command("java", args...)
-	c.Env = append(os.Environ(), "SPARK_HOME="+j.home, "SPARK_LOCAL_IP=127.0.0.1", "PGPASSWORD="+postgrestest.Password)
+	write(t, filepath.Join(j.dir, "secret"), postgrestest.Password)
+	c.Env = append(os.Environ(), "SPARK_HOME="+j.home, "SPARK_LOCAL_IP=127.0.0.1", "CREDENTIALS_DIRECTORY="+j.dir)
 	stderrPath := filepath.Join(j.dir, run+".stderr")
 	c.Stdout, c.Stderr = file(t, filepath.Join(j.dir, run+".stdout")), file(t, stderrPath)
 	t.Cleanup(func() {

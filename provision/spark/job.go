@@ -47,6 +47,8 @@ type Job struct {
 	Number int
 	// Login holds the Kafka client settings that the job uses to authenticate to a secured cluster.
 	Login string
+	// Secret is passed to the driver as the systemd credential "secret".
+	Secret string
 }
 
 // Paths within a job's release.
@@ -125,7 +127,7 @@ func (j Job) spec() job.Spec {
 	shared := layout.Default(Component)
 	s := job.Spec{
 		Cluster: j.Cluster, Name: j.Name, Machine: j.Node.Machine, Release: j.Release, User: shared.User, After: []string{MasterUnit},
-		Ports: []int{ConsolePort + j.Number}, JVM: true, Login: j.Login,
+		Ports: []int{ConsolePort + j.Number}, JVM: true, Login: j.Login, Secret: j.Secret,
 		Reads: []string{machine.ReleaseDir, shared.ConfigDir}, Writes: []string{shared.TempDir},
 	}.WithDefaults()
 	s.Environment = environment(shared.ConfigDir, s.StateDir)

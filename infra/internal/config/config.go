@@ -370,7 +370,7 @@ type Kafka struct {
 	// ShutdownTimeoutSeconds is how long a broker may take to shut down. After that, it is killed, and has to recover
 	// its logs when it starts. Defaults to `180`.
 	ShutdownTimeoutSeconds int `yaml:"shutdownTimeoutSeconds" json:",omitempty"`
-	// StartWaitSeconds is how long a broker that has lost the ends of its logs waits for other brokers to lead, or `-1` for no limit. See
+	// StartWaitSeconds is how long a broker that has lost the ends of its logs waits for other brokers to lead, from `30` to `604800`, or `-1` for no limit. See
 	// [Power failures](../power-failures.md#the-bounded-wait). Defaults to two minutes plus an estimate of the log recovery.
 	StartWaitSeconds int `yaml:"startWaitSeconds" json:",omitempty"`
 	// OpenFiles is the open file limit of each broker, which needs a file descriptor for every log segment and connection.

@@ -16,7 +16,9 @@ const (
 	secretPrefix = "job."
 )
 
-func usesDatabase(j config.Job) bool { return j.Kind == config.Popularity && j.Args[storeFlag] != "" }
+func usesDatabase(j config.Job) bool {
+	return (j.Kind == config.Popularity || j.Kind == config.OnSpark && j.Jar == "") && j.Args[storeFlag] != ""
+}
 
 // Secrets implements [component.SecretHolder]. A password is optional, because a database may not require one.
 func (Component) Secrets() component.Secrets {
@@ -37,7 +39,7 @@ func (Component) Secrets() component.Secrets {
 // areInstances reports whether two calculators share their state, and therefore divide the partitions between them.
 func areInstances(a, b config.Job) bool {
 	distinct := a.Args["instance"] == "" || a.Args["instance"] != b.Args["instance"]
-	return usesDatabase(a) && usesDatabase(b) && a.Args[storeFlag] == b.Args[storeFlag] && distinct
+	return a.Kind == config.Popularity && b.Kind == a.Kind && usesDatabase(a) && a.Args[storeFlag] == b.Args[storeFlag] && distinct
 }
 
 // passwordWarnings warns about database URLs that contain a password.

@@ -76,6 +76,7 @@ func declareJobs(d *declare.Declaration) error {
 		args := &weir.SparkJobArgs{
 			Machine: pulumi.String(s.Node.Machine), Address: pulumi.String(s.Node.Address), Connection: d.Connection(s.Node.Machine),
 			Jar: pulumi.String(jarPath(d.Config, d.Root, j)), Packages: declare.OptionalString(j.Packages), Login: d.Login(j),
+			Secret: declare.Secret(d.Config.JobSecrets[j.Name].Reveal()),
 		}
 		s.Cores, s.Memory, s.DriverMemory = j.Cores, j.Memory, j.DriverMemory // pass the declared values, without defaults
 		carry.Copy(args, s)

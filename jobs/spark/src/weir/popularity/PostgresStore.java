@@ -1,8 +1,11 @@
 package weir.popularity;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
 import java.math.BigDecimal;
 import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.PreparedStatement;
@@ -62,13 +65,17 @@ final class PostgresStore implements AutoCloseable {
         connection.commit();
     }
 
-    private static Connection connect(URI url) throws SQLException {
+    private static Connection connect(URI url) throws IOException, SQLException {
         Properties properties = new Properties();
         String[] account = url.getUserInfo() == null ? new String[0] : url.getUserInfo().split(":", 2);
         if (account.length > 0) {
             properties.setProperty("user", account[0]);
         }
         String password = account.length > 1 ? account[1] : System.getenv("PGPASSWORD");
+        String credentials = System.getenv("CREDENTIALS_DIRECTORY");
+        if (credentials != null && Files.exists(Path.of(credentials, "secret"))) {
+            password = Files.readString(Path.of(credentials, "secret"));
+        }
         if (password != null) {
             properties.setProperty("password", password);
         }
