@@ -207,10 +207,13 @@ func (c bootCluster) needsConsent(t *testing.T) {
 func (c bootCluster) powerCut(t *testing.T) {
 	o := c.newOutage(t, 3)
 	began := time.Now()
-	o.cut(t, map[int]string{0: shortSegments, 1: shortSegments + `; truncate -s -7 "$topic"-0/*.log`, 2: shortSegments + `; truncate -s +4096 "$topic"-1/*.log`})
+	o.cut(t, map[int]string{0: shortSegments + `; truncate -s -7 "$topic"-0/*.log`, 1: shortSegments, 2: shortSegments + `; truncate -s +4096 "$topic"-1/*.log`})
 	o.awaitISR(t, 3)
 	t.Logf("all brokers serve %s after the power cut", time.Since(began).Round(time.Second))
 	c.logChecks(t)
+	if !c.kraft { // the first broker has lost the most
+		wantNone(t, on(t, c.machine(1), brokerJournal), "the wait has ended")
+	}
 	c.wantLoss(t, o)
 }
 

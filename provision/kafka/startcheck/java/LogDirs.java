@@ -35,6 +35,10 @@ final class LogDirs {
     return all().stream().filter(Replica::incomplete).collect(Collectors.toList());
   }
 
+  long missingRecords() {
+    return all().stream().mapToLong(r -> Math.max(0, r.committed - r.end)).sum();
+  }
+
   /** Adds an assigned partition that may have been in an empty directory. */
   void expect(TopicPartition partition) {
     if (!replicas.containsKey(partition) && !exists(partition)) {

@@ -51,6 +51,9 @@ final class StartCheck {
         }
       }
       boolean lostReplicas = unlisted || blocking.stream().anyMatch(r -> r.missing);
+      if (states != null && !lostReplicas && metadata.hasBetterWaiter(logs.missingRecords())) {
+        wait.extend();
+      }
       // The election above has had its last chance if the time had elapsed before this poll.
       if (wait.isOver(lostReplicas, metadata.quorum(states != null)) || options.overridden()) {
         System.out.println("the wait has ended; the broker starts, and may lead with incomplete replicas");
@@ -103,9 +106,9 @@ final class StartCheck {
     String details = blocking.stream().filter(r -> r.committed != Replica.UNKNOWN)
         .map(r -> String.join(" ", r.partition.topic(), "" + r.partition.partition(), "" + r.end, r.committed + "\n")).collect(Collectors.joining());
     StateFile.write(options.state("waiting"), (bounded ? "bounded" : stuck ? "stuck" : "unbounded") + "\n" + details);
-    String cause = options.empty ? "a log directory is empty"
+    String cause = options.empty ? "a log directory is empty (log.dirs=" + options.server.getProperty("log.dirs") + ")"
         : blocking.get(0) + (blocking.size() > 1 ? ", and " + (blocking.size() - 1) + " more are incomplete" : "");
-    String text = "waiting: " + cause + "; the broker starts once other brokers lead these partitions" + wait.describe();
+    String text = "waiting: " + cause + "; the broker starts once other brokers lead the affected partitions" + wait.describe();
     if (!text.equals(status)) {
       status = text;
       System.out.println(text);

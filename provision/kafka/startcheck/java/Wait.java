@@ -29,6 +29,7 @@ final class Wait {
   private final long began = now();
   private long polled = began;
   private long waited;
+  private boolean extended;
   /** The limit in the present situation, or -1 while the wait cannot end. */
   private long deadline = -1;
 
@@ -39,6 +40,11 @@ final class Wait {
     limit = (options.waitSeconds > 0 ? options.waitSeconds * 1000 : DEFAULT_MS + Math.min(recovery, MAX_RECOVERY_MS))
         + options.brokerId() % STAGGER_SLOTS * STAGGER_MS;
     StateFile.read(options.state("waited"), Pattern.compile(outage + " \\d{1,18}")).forEach(line -> waited = Long.parseLong(line[1]));
+  }
+
+  /** Allows for another broker to end its own wait, and to start. */
+  void extend() {
+    extended = true;
   }
 
   /** Reports whether the previous poll has used up the time. */
@@ -78,6 +84,9 @@ final class Wait {
     }
     if (lostReplicas) { // voters that lack only the ends of their logs form the quorum first
       return quorum == Quorum.NEEDS_THIS_VOTER ? 2 * limit : -1;
+    }
+    if (extended) {
+      return 2 * limit;
     }
     return quorum == Quorum.PEER_RECOVERING && options.waitSeconds == 0 ? limit + MAX_RECOVERY_MS : limit;
   }

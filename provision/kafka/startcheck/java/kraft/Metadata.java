@@ -56,6 +56,11 @@ final class Metadata {
     }
   }
 
+  /** The waiting voters have no shared storage until they have formed a quorum. */
+  boolean hasBetterWaiter(long missingRecords) {
+    return false;
+  }
+
   /** Derives the quorum's state from the voters' ports. A machine that refuses the connection is up, and its node may be waiting too. */
   Wait.Quorum quorum(boolean responded) throws InterruptedException {
     Map<String, Peers.Port> voters = Peers.probe(options.voters());

@@ -8,12 +8,15 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
+import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
 
 /** Reads the partitions from ZooKeeper. A broker that has just started would report that no topic exists. */
 final class Metadata {
   private static final String TOPICS = "/brokers/topics";
+  private static final String WAITER = "weir-start-check-";
 
   private final Options options;
   private final ObjectMapper json = new ObjectMapper();
@@ -44,6 +47,24 @@ final class Metadata {
     } catch (KeeperException.ConnectionLossException | KeeperException.SessionExpiredException | KeeperException.SessionMovedException e) {
       Peers.logFailure("read ZooKeeper", e);
       return Optional.empty();
+    }
+  }
+
+  /**
+   * Announces a bounded wait in an ephemeral znode, and reports whether another waiting broker is missing fewer records. That one should
+   * start first, because the first broker to register leads all its partitions.
+   */
+  boolean hasBetterWaiter(long missingRecords) throws InterruptedException {
+    String own = String.format("%s%019d-%d", WAITER, missingRecords, options.brokerId());
+    try {
+      List<String> names = session.getChildren("/", false);
+      if (!names.contains(own)) {
+        session.create("/" + own, null, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
+      }
+      return names.stream().anyMatch(name -> name.startsWith(WAITER) && name.compareTo(own) < 0);
+    } catch (KeeperException e) {
+      Peers.logFailure("compare the waiting brokers", e);
+      return false;
     }
   }
 
