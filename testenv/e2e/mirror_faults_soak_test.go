@@ -84,6 +84,7 @@ func (m *mirrorLab) ordinaryData(t *testing.T) {
 	}
 	m.source.send(t, numbers("m-declared", 1, 10))
 	m.next.mustOps(t, 0, "mirror", "recopy", "old", "m-declared", "--yes")
+	wantNone(t, m.next.mustOps(t, 0, "preview").all(), "recreated outside this stack")
 	if got := m.target.setting(t, "m-declared", "retention.ms"); got != "17280000000" {
 		t.Errorf("declared topic after another copy: got retention.ms=%s, want 17280000000", got)
 	}

@@ -191,6 +191,7 @@ func TestTestcluster(t *testing.T) {
 	t.Run("OpsTest_RunsInParallel", testOpsTest_RunsInParallel)
 	t.Run("OpsTest_RunsInCIJobs", testOpsTest_RunsInCIJobs)
 	t.Run("OpsTest_ServesContainers", testOpsTest_ServesContainers)
+	t.Run("OpsTest_RunsComposeTwice", testOpsTest_RunsComposeTwice)
 	t.Run("OpsTest_FeedsConsumer", testOpsTest_FeedsConsumer)
 	t.Run("OpsTest_FillsCache", testOpsTest_FillsCache)
 	t.Run("OpsTest_SharesEngine", testOpsTest_SharesEngine)

@@ -75,6 +75,17 @@ docker inspect --format 'running={{.State.Running}}' "$APP"`)
 	wantNothingLeft(t, user)
 }
 
+// Compose reuses a container whose configuration is unchanged, although the first run has deleted its network.
+func testOpsTest_RunsComposeTwice(t *testing.T) {
+	_, user := newRunner(t)
+	const compose = "$(command -v docker-compose || echo docker compose) -f unchanged.yaml "
+	defer user.must(t, 0, "KAFKA_DOCKER_NETWORK=none "+compose+"rm --force")
+	for range 2 {
+		wantAll(t, user.must(t, 0, "ops test -- "+compose+"up --exit-code-from app"), "connected")
+	}
+	wantNothingLeft(t, user)
+}
+
 func testOpsTest_FeedsConsumer(t *testing.T) {
 	_, user := newRunner(t)
 	user.edit(t, "shop.yaml", "write: [shop.orders]", "read: [billing.invoices]")
