@@ -18,7 +18,7 @@ ln -sf ops "$dir/bin/weir" # an alias, because an unrelated program is also call
 ln -sf ../../bin/ops "$dir/lib/weir/pulumi-resource-weir"
 ln -sf ../../bin/ops "$dir/lib/weir/weir-stack"
 cp -R bin/jobs/. "$dir/lib/weir/jobs/"
-cp -R README.md LICENSE docs "$dir/share/doc/weir/"
+cp -R README.md CONTRIBUTING.md SECURITY.md LICENSE docs "$dir/share/doc/weir/"
 rm "$dir/share/doc/weir/docs/"*_test.go
 
 # Man pages and completions are the same on every platform, so this host's ops generates them.

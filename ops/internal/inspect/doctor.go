@@ -157,6 +157,9 @@ func (a commands) loadCluster(ctx context.Context, r *doctor.Report) (c inventor
 		return c, nil, err
 	}
 	if !r.Check("stack", "config", err, p.StackFile(a.Stack), a.configHint(p)) {
+		if deployed, err := a.Cluster(ctx); err == nil { // an invalid edit must not hide an outage
+			return deployed, nil, nil
+		}
 		return c, nil, err
 	}
 	if s != nil {

@@ -44,7 +44,8 @@ successful update, without comments, and no machine is contacted.
 If the state is lost too, the command reads the files that weir installed on the running machines
 and queries the brokers for the topics. It then writes Pulumi.<NAME>.yaml with the ids, addresses,
 ports, directories, settings, topics and jobs, omitting default values. The machines are not
-changed. Afterwards, run ops up to rebuild the state.
+changed. Afterwards, run ops up to rebuild the state. That adopts the topics, because only the lost
+state recorded which ones this stack had created.
 
 Pass --machine for every machine in the cluster; the names are read from the machines. For a machine
 that is permanently lost, pass --lost with the address that the other machines use for it.

@@ -41,9 +41,9 @@ plan, prompt and gates as ops up. You can interrupt it and run it again. It also
 in-sync replicas that are missing records which their leaders have, and to resynchronize ZooKeeper
 members that are damaged or differ from the majority.
 
-It ignores edits in the checkout, except for the SSH login. It deletes no data, and finalizes nothing.
-Manual changes to topics are listed after the repair, and are reverted only if you confirm that
-separately; --yes keeps them.
+It ignores edits in the checkout, except for the SSH login. It finalizes nothing, and deletes only
+the replicas that it rebuilds. Manual changes to topics are listed after the repair, and are
+reverted only if you confirm that separately; --yes keeps them.
 
 It changes nothing if a file or secret that the applied configuration refers to has changed. If a
 later update is unfinished, it only rebuilds replicas and resynchronizes ZooKeeper.

@@ -54,7 +54,7 @@ requireConfirmation, and otherwise prints a warning and continues. There is no p
 on this host.
 
 A change that expires records requires --yes-delete-data if it resets settings that were made outside
-the stack file, or if requireConfirmation is set.
+the stack file, if the topic is adopted, or if requireConfirmation is set.
 
 Preflight checks run before any change. If one machine fails them, no machine is changed. You are
 also prompted to confirm the host keys of new machines.

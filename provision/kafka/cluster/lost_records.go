@@ -69,10 +69,11 @@ func (a *Admin) lostOnLeader(ctx context.Context, address string, pending []star
 	return lost, nil
 }
 
-// mergeLosses keeps the highest of the checkpoints that describe the same loss.
+// mergeLosses keeps the highest of the checkpoints that describe the same loss. Among equal ones, it keeps the latest, because the records
+// survived the earlier outages.
 func mergeLosses(all []startcheck.Checkpoint) []startcheck.Checkpoint {
 	slices.SortFunc(all, func(a, b startcheck.Checkpoint) int {
-		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.End, b.End), cmp.Compare(b.Committed, a.Committed))
+		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.End, b.End), cmp.Compare(b.Committed, a.Committed), b.Time.Compare(a.Time))
 	})
 	return slices.CompactFunc(all, func(a, b startcheck.Checkpoint) bool { return a.Name() == b.Name() && a.End == b.End })
 }

@@ -37,7 +37,7 @@ func (a *Admin) Identify(ctx context.Context, name string) (ExistingTopic, error
 		return ExistingTopic{Topic: found}, err
 	}
 	return a.descriptions.do(ctx, name, func(ctx context.Context, names []string) ([]ExistingTopic, []error) {
-		return a.describe(ctx, "describing topic "+name, false, names...)
+		return a.describe(ctx, "describing topics", false, names...)
 	})
 }
 

@@ -216,7 +216,7 @@ func evalLeaders(c inventory.Cluster, t status.Topic, unevenRacks bool, demoted 
 		f = append(f, report.Finding{
 			Topic: t.Name, Machine: machinesOf(c, []int32{id}), Found: fmt.Sprintf("broker %d is the preferred leader but not the current leader for %s", id, summarizePartitions(displaced[id])),
 			Expected: "every partition led by its preferred replica",
-			Next:     "`ops topic elect " + t.Name + "`",
+			Next:     "`ops topic elect`", // the report merges the findings of several topics
 		})
 	}
 	if len(t.Observed) < len(c.Kafka.Brokers) || unevenRacks {

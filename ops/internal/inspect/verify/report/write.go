@@ -50,7 +50,7 @@ func writeCheck(out *strings.Builder, c Result, style table.Style, wide bool) {
 		text = c.Title
 	}
 	if c.tableOutcome() == warned {
-		text = "not as declared yet"
+		text = "needs attention, but does not fail the update"
 	}
 	findings, causedBy := c.Findings, ""
 	if !wide {
