@@ -26,7 +26,7 @@ func ExplainUnreachable(err error) error {
 	if _, unreachable := errors.AsType[*remote.UnreachableError](err); !unreachable {
 		return err
 	}
-	return hint.Wrap(err, "start the machine; %s", ReplacementHint("OLD-NAME"))
+	return hint.Wrap(err, "start the machine or its SSH server; %s", ReplacementHint("OLD-NAME"))
 }
 
 // reachability returns a probe that reports the unreachable hosts. The cluster itself only reports that their servers

@@ -65,6 +65,7 @@ func (c *filesCluster) rollWithRenamedReplica(t *testing.T) {
 func (c *filesCluster) rollWithoutScan(t *testing.T) {
 	node, other := c.damageController(t, "{ systemctl stop ssh.socket || true; } && systemctl stop ssh.service")
 	defer on(t, c.machine(node), "systemctl start ssh.service")
+	wantNone(t, c.must(t, 10, "doctor"), "the topics in ZooKeeper")
 	consent := "--allow-unscanned " + c.machine(node).Name
 	wantAll(t, c.must(t, 1, "roll --yes --only "+other), consent)
 	c.must(t, 0, "roll --yes --only "+other+" "+consent)
@@ -81,6 +82,12 @@ func (c *filesCluster) maintenanceWithDamage(t *testing.T) {
 func (c *filesCluster) repairTwoReplicas(t *testing.T) {
 	node, _ := c.damageController(t, "rm -r ledger-?")
 	on(t, c.machine(node%3+1), "rm -r "+kafkaData+"/ledger-?")
+	c.editCluster(t, func(_, kafka section) { kafka["startWaitSeconds"] = 1 }) // an invalid edit must not hide the damage
+	wantAll(t, c.must(t, 10, "doctor"), "startWaitSeconds", kafkaData+"/ledger-")
+	c.editCluster(t, func(_, kafka section) { delete(kafka, "startWaitSeconds") })
+	if got := strings.Count(c.must(t, 0, "repair --yes"), "receipt: "); got != 2 {
+		t.Errorf("got %d receipts, want one for each rebuilt broker", got)
+	}
 }
 
 // flushDelay stands in for a slow fsync.

@@ -57,6 +57,8 @@ type App struct {
 	run string
 	// log is the current run's log, or nil.
 	log *runlog.Log
+	// shownReceipts lists the receipts in that log that the command has already printed.
+	shownReceipts []string
 	// pauseTimeout suspends the command's timeout until the returned function is called. It is nil if no
 	// timeout is active.
 	pauseTimeout func() (resume func())

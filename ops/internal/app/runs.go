@@ -322,6 +322,7 @@ func (a *App) WithReceipt(ctx context.Context, k *inventory.Kafka, admin *cluste
 	if r != nil {
 		log.Write(runlog.Entry{Receipt: r})
 		report("receipt: " + r.String())
+		a.shownReceipts = append(a.shownReceipts, r.String())
 	}
 	if err == nil {
 		err = lost
@@ -343,7 +344,9 @@ func (a *App) ShowReceipts(logs runlog.Dir) {
 		return // a missing log has already been reported
 	}
 	for _, r := range run.Receipts {
-		a.Println("receipt: " + r.String())
+		if !slices.Contains(a.shownReceipts, r.String()) {
+			a.Println("receipt: " + r.String())
+		}
 	}
 }
 

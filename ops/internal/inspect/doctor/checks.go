@@ -11,7 +11,7 @@ import (
 // frozen processes, damaged files, harmful settings, and deleted topics, which a repair would recreate empty.
 func (r *Report) Causes(checks report.Report) {
 	for _, c := range checks.Checks {
-		for _, f := range ownFindings(c) {
+		for _, f := range rebuildsLast(ownFindings(c)) {
 			switch f.Kind {
 			case report.Frozen:
 				r.add("machine", f.Machine, Bad, f.Found, "resume it with "+f.Next)
@@ -32,6 +32,19 @@ func (r *Report) Causes(checks report.Report) {
 			}
 		}
 	}
+}
+
+// rebuildsLast moves the findings that need a rebuild behind the others, which can block it.
+func rebuildsLast(all []report.Finding) []report.Finding {
+	var others, rebuilds []report.Finding
+	for _, f := range all {
+		if f.NeedsRebuild {
+			rebuilds = append(rebuilds, f)
+		} else {
+			others = append(others, f)
+		}
+	}
+	return append(others, rebuilds...)
 }
 
 // Remaining records the cluster's health, and the findings that no recorded problem explains. Unless the cluster is healthy,

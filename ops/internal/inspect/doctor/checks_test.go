@@ -101,3 +101,13 @@ func TestRemaining_ListsWarningsOfHealthyCluster(t *testing.T) {
 		t.Errorf("got %+v, want only the warning as advice", got)
 	}
 }
+
+func TestCauses_ListRebuildAfterFixesThatItNeeds(t *testing.T) {
+	var r Report
+	r.Causes(report.Report{Checks: []report.Result{{Findings: []report.Finding{
+		{Kind: report.DamagedFile, Machine: "a", Next: "rebuild", NeedsRebuild: true}, {Kind: report.DamagedFile, Machine: "b", Next: "chown"},
+	}}}})
+	if len(r.Findings) != 2 || r.Findings[0].Fix != "chown" {
+		t.Errorf("got %+v, want both findings, with the rebuild last", r.Findings)
+	}
+}

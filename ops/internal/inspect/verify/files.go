@@ -85,7 +85,7 @@ func evalFiles(facts safety.Facts, n safety.Node) (f []report.Finding) {
 	for _, same := range table.Group(n.Scan.Damage, remedy) {
 		f = append(f, report.Finding{
 			Kind: report.DamagedFile, Machine: n.Machine, Found: storage.Damage(same).String(), Expected: "intact files for the next start of " + n.Disk.Unit,
-			Next: remedy(same[0]), Cause: true, Persistent: true,
+			Next: remedy(same[0]), Cause: true, Persistent: true, NeedsRebuild: same[0].NeedsRebuild() && same[0].RenamedTo == "",
 		})
 	}
 	return f

@@ -20,6 +20,7 @@ import (
 	"weir/provision/kafka/data/orphan"
 	"weir/provision/kafka/procedure"
 	"weir/provision/message/phrase"
+	"weir/provision/remote"
 )
 
 const (
@@ -60,7 +61,9 @@ func checkTopics(ctx context.Context, c *checker, r *recorder) {
 	})
 	comparison.Wait()
 	r.fail(c.reportOrphans(r, orphans, findings)...)
-	if uncompared != nil {
+	if down, ok := errors.AsType[*remote.ConnectError](uncompared); ok {
+		r.fail(report.Unchecked(down.Machine, "the topics in ZooKeeper", uncompared))
+	} else if uncompared != nil {
 		r.fail(c.uncheckedCluster("the topics in ZooKeeper", uncompared))
 	}
 	r.addMachines(brokerMachines(c.cluster)...)

@@ -3,12 +3,14 @@ package policy
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 
 	"weir/provision/fleet"
 	"weir/provision/kafka/procedure/restartgate"
 	"weir/provision/machine"
+	"weir/provision/remote"
 )
 
 // errMultiStep prevents changes to the listeners, CA or metadata mode while a machine is down.
@@ -32,6 +34,8 @@ func deferUnsafe(ctx context.Context, g fleet.Guard, plans map[string]machine.Pl
 	steps, err := g.Steps(ctx)
 	if err == nil && len(steps) > 0 {
 		err = errMultiStep
+	} else if errors.As(err, new(*remote.UnreachableError)) {
+		err = fmt.Errorf("cannot rule out an unfinished procedure, such as a KRaft migration: %w", err)
 	}
 	for name, p := range plans {
 		why := err

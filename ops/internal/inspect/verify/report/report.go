@@ -117,6 +117,8 @@ type Finding struct {
 	Cause bool `json:"-"`
 	// Persistent is true if waiting cannot resolve the finding.
 	Persistent bool `json:"-"`
+	// NeedsRebuild is true if a replica must be copied from another broker.
+	NeedsRebuild bool `json:"-"`
 	// Tolerated is true if a successful update can leave the condition. It is then only a warning at the end of that update.
 	Tolerated bool `json:"-"`
 	// Follows is a comma-separated list of the machines whose failure caused this finding, and From describes
