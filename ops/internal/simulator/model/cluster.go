@@ -83,6 +83,8 @@ type logDir struct {
 	restored   bool
 	// ownVote is true if the node voted for itself in the last election, and lost.
 	ownVote bool
+	// unused is true from the formatting until a node has started and created its metadata log.
+	unused bool
 	// used is the time of the last high watermark checkpoint. cleanShutdown is the incarnation that shut down cleanly.
 	used          time.Time
 	cleanShutdown int

@@ -202,7 +202,7 @@ func (s *state) boot(n *node) {
 		return
 	}
 	n.ready, s.changed = true, s.now
-	n.machine.units[n.unit].check, n.disk().committed = startCheck{}, nil
+	n.machine.units[n.unit].check, n.disk().committed, n.disk().unused = startCheck{}, nil, false
 	s.formStaticQuorum(n)
 	if d := n.disk(); len(s.cluster.voters) == 0 && len(d.initialVoters) > 0 {
 		s.cluster.bootstrap(d, n.config)

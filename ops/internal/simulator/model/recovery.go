@@ -243,6 +243,9 @@ func (s script) stopOrKillUnit() error {
 func (s script) startInactiveUnit() error {
 	name := s.assignments("unit")["unit"]
 	if _, sub := s.machine.unit(name).subState(); sub != "running" {
+		if s.assignments("marker")["marker"] != "" {
+			s.machine.unit(name).check.startedByWeir = s.now
+		}
 		s.startUnit(s.machine, name)
 		s.row("started")
 	}

@@ -90,12 +90,13 @@ func (w *World) damageLogs(name string, damage func(logs map[string]int64, parti
 func (s *state) holdsBack(n *node) bool {
 	c, d := &n.machine.units[n.unit].check, n.disk()
 	waited := c.waiting
-	if c.waiting = false; n.machine.files[startcheck.DropIn(n.unit)] != nil && !c.overridden && (d != nil || s.now.Sub(c.startedByWeir) > startWait) {
+	noLog := d == nil || d.unused && n.controller && d.checkpoint == ""
+	if c.waiting = false; n.machine.files[startcheck.DropIn(n.unit)] != nil && !c.overridden && (!noLog || s.now.Sub(c.startedByWeir) > startWait) {
 		blocking, lostReplicas := s.blockingReplicas(n)
 		for _, p := range blocking {
 			s.electBestCopy(n, p)
 		}
-		c.waiting = d == nil && !n.inZooKeeperMode() || len(blocking) > 0 && !s.waitIsOver(n, c, lostReplicas)
+		c.waiting = noLog && !n.inZooKeeperMode() || len(blocking) > 0 && !s.waitIsOver(n, c, lostReplicas)
 	}
 	if waited && !c.waiting {
 		n.started = s.now

@@ -195,7 +195,7 @@ func (s script) format() error {
 	}
 	c := parseConfig(s.argsAfter(`log.dirs=%s\n' `)[0])
 	s.serial++
-	d.node = c.id
+	d.node, d.unused = c.id, true
 	binary.BigEndian.PutUint64(d.directory[8:], uint64(s.serial))
 	for i, v := range d.initialVoters {
 		if d.initialVoters[i].endpoints[0].name = c.controllerNames[0]; v.id == c.id {

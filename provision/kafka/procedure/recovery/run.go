@@ -146,7 +146,7 @@ func (r *run) startSurvivors(ctx context.Context) error {
 
 func (r *run) start(ctx context.Context, nodes []*NodeState) error {
 	return parallel.Each(nodes, func(n *NodeState) error {
-		started, err := n.Start(ctx)
+		started, err := n.start(ctx, n.Lost)
 		if started {
 			r.Step(n.Machine, fmt.Sprintf("started node %d", n.ID))
 		}

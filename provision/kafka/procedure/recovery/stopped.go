@@ -5,6 +5,7 @@ import (
 	_ "embed"
 	"slices"
 
+	"weir/provision/machine"
 	"weir/provision/machine/unit"
 	"weir/provision/remote"
 )
@@ -34,10 +35,17 @@ func (c Cluster) Stopped(ctx context.Context, departing []string) []Node {
 var startScript string
 
 // Start starts the node's service, unless it is running.
-func (n Node) Start(ctx context.Context) (started bool, err error) {
+func (n Node) Start(ctx context.Context) (started bool, err error) { return n.start(ctx, false) }
+
+// start is like [Node.Start]. With withoutData, the start check admits the node although it has no logs.
+func (n Node) start(ctx context.Context, withoutData bool) (started bool, err error) {
+	marker := ""
+	if withoutData {
+		marker = machine.StartedPath(n.disk.Unit)
+	}
 	res, err := n.disk.Machine.Run(ctx, remote.Script{
 		Step: "start " + n.disk.Unit, Root: true,
-		Text: prelude + "unit=" + remote.Quote(n.disk.Unit) + "\n" + startScript,
+		Text: prelude + "unit=" + remote.Quote(n.disk.Unit) + "\nmarker=" + remote.Quote(marker) + "\n" + startScript,
 	})
 	return err == nil && len(res.Stdout) > 0, err
 }
