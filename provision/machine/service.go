@@ -177,7 +177,7 @@ func readServices(s State, a scriptOutput, o *Observed) error {
 		if !slices.Contains(s.observedUnits(), unit) {
 			return nil
 		}
-		v, err := serviceFrom(block, o)
+		v, err := serviceFrom(s, block, o)
 		if err != nil {
 			return fmt.Errorf("unit %s: %w", unit, err)
 		}
@@ -205,7 +205,7 @@ func readServices(s State, a scriptOutput, o *Observed) error {
 	return nil
 }
 
-func serviceFrom(block map[string]string, o *Observed) (ObservedService, error) {
+func serviceFrom(s State, block map[string]string, o *Observed) (ObservedService, error) {
 	v := ObservedService{
 		Load: reply.Clip(block["LoadState"]), Active: reply.Clip(block["ActiveState"]), Sub: reply.Clip(block["SubState"]),
 		Enabled:    block["UnitFileState"] == "enabled",
@@ -213,7 +213,7 @@ func serviceFrom(block map[string]string, o *Observed) (ObservedService, error) 
 	}
 	v.Active, v.Sub = unit.State(v.Active, v.Sub, block["StatusText"])
 	for path := range strings.FieldsSeq(block["DropInPaths"]) {
-		v.DropInRead = v.DropInRead || isDropIn(block["Id"], path) && !o.owns(path)
+		v.DropInRead = v.DropInRead || isDropIn(block["Id"], path) && !o.owns(s, path)
 	}
 	for key, n := range map[string]*int{"MainPID": &v.MainPID, "NRestarts": &v.Restarts} {
 		if block[key] == "" {

@@ -180,14 +180,15 @@ func (s State) ownPaths(a scriptOutput, o *Observed) []string {
 	return paths
 }
 
-// owns reports whether any component's manifest lists the file, such as a drop-in for another component's unit.
-func (o *Observed) owns(path string) bool {
+// owns reports whether any component's manifest lists the file, such as a drop-in for another component's unit. The state's own
+// files count even if its manifest is lost.
+func (o *Observed) owns(s State, path string) bool {
 	for _, m := range o.Manifests {
 		if slices.Contains(m.Files, path) {
 			return true
 		}
 	}
-	return false
+	return slices.ContainsFunc(s.Files, func(f File) bool { return f.Path == path })
 }
 
 // readDropIns assigns the drop-in files to their units, excluding files that weir owns.
@@ -199,7 +200,7 @@ func readDropIns(s State, a scriptOutput, o *Observed) error {
 	for _, v := range s.Services {
 		is := o.Services[v.Unit]
 		for _, path := range found {
-			if isDropIn(v.Unit, path) && !o.owns(path) {
+			if isDropIn(v.Unit, path) && !o.owns(s, path) {
 				is.DropIns = append(is.DropIns, path)
 				o.Services[v.Unit] = is
 			}

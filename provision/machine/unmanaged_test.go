@@ -89,15 +89,19 @@ func TestReadDropIns_IgnoresManagedDropIns(t *testing.T) {
 	for _, c := range []struct {
 		name     string
 		sections []string
+		declared []File
 		own      bool
 	}{
-		{"listed in a manifest", []string{manifestOf("metrics", metrics.Manifest().encode())}, true},
-		{"not in any manifest", nil, false},
+		{"listed in a manifest", []string{manifestOf("metrics", metrics.Manifest().encode())}, nil, true},
+		{"declared, but the manifest is lost", nil, metrics.Files, true},
+		{"not in any manifest", nil, nil, false},
 	} {
-		o := observed(t, broker(), append(c.sections, "@services\nId=weir-kafka.service\nDropInPaths="+path, pathSection("dropins", path))...)
+		s := broker()
+		s.Files = append(s.Files, c.declared...)
+		o := observed(t, s, append(c.sections, "@services\nId=weir-kafka.service\nDropInPaths="+path, pathSection("dropins", path))...)
 		is := o.Services["weir-kafka.service"]
 		if own := len(is.DropIns) == 0 && !is.DropInRead; own != c.own {
-			t.Errorf("%s: weir's own %v, want %v", c.name, own, c.own)
+			t.Errorf("%s: got managed: %v, want %v", c.name, own, c.own)
 		}
 	}
 }
