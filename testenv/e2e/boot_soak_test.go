@@ -114,6 +114,7 @@ func TestBoot_ZooKeeperWaits_Soak(t *testing.T) {
 	optionalStep(t, "crash", c.crashWhileOthersServe)
 	optionalStep(t, "best_copy", c.electsBestCopy)
 	optionalStep(t, "no_false_stop", c.noFalseStop)
+	optionalStep(t, "copy", c.copiesReplica)
 	optionalStep(t, "consent", c.needsConsent)
 	optionalStep(t, "power_cut", c.powerCut)
 	optionalStep(t, "roll", c.roll)
@@ -187,13 +188,33 @@ func (c bootCluster) newOutageWithOneReplica(t *testing.T) outage {
 	return c.newOutage(t, 1)
 }
 
-// Every broker loses one replica, so none can start first.
-func (c bootCluster) needsConsent(t *testing.T) {
+// blockAll deletes one replica on every broker, so that none can start first.
+func (c bootCluster) blockAll(t *testing.T) outage {
 	o := c.newOutage(t, 3)
 	o.cut(t, map[int]string{0: `rm -r "$topic-0"`, 1: `rm -r "$topic-1"`, 2: `rm -r "$topic-2"`})
 	for _, m := range c.machines {
 		awaitJournal(t, m, "waiting: ")
 	}
+	return o
+}
+
+func (c bootCluster) copiesReplica(t *testing.T) {
+	o := c.blockAll(t)
+	advice := c.mustOps(t, 1, "repair", "--yes").all()
+	named := regexp.MustCompile(`copy (\S+) from (\S+) to (\S+) first`).FindStringSubmatch(advice)
+	manual, err := os.ReadFile(repositoryOf(t) + "/" + startcheck.Manual)
+	if err != nil || named == nil {
+		t.Fatalf("got %q, %v; want a replica to copy", advice, err)
+	}
+	script := regexp.MustCompile("ops ssh db-1[^`]*").Find(manual)
+	c.shell(t, 0, strings.NewReplacer("ops ", "bin/ops ", "orders-1", named[1], "db-1", named[2], "db-2", named[3]).Replace(string(script)))
+	o.awaitISR(t, 3)
+	o.check(t)
+	c.wantHealthy(t)
+}
+
+func (c bootCluster) needsConsent(t *testing.T) {
+	o := c.blockAll(t)
 	reason := "waiting: replica " + o.topic + "-0 is missing"
 	wantAll(t, on(t, c.machine(1), "systemctl status --lines=0 weir-kafka; systemctl is-active multi-user.target"), reason)
 	wantAll(t, c.mustOps(t, 10, "status").all(), reason)

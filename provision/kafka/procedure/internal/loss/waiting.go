@@ -16,6 +16,7 @@ import (
 	"weir/provision/machine/unit"
 	"weir/provision/message/hint"
 	"weir/provision/message/phrase"
+	"weir/provision/remote/parallel"
 )
 
 // waiter is a broker that its start check holds back, because it could lead with incomplete replicas.
@@ -71,11 +72,40 @@ func (c Check) checkWaiting(ctx context.Context, starts []rollout.Start) error {
 	if slices.ContainsFunc(all, mayEnd) {
 		return nil
 	}
-	w := all[0]
+	w, restore := all[0], "start the other replicas or restore these files"
+	if copies := c.copiesFor(ctx, w, all[1:]); len(copies) > 0 {
+		restore = "copy " + phrase.List(copies) + " to " + w.machine + " first, because its start would erase those replicas"
+	}
 	return backoff.Permanent(hint.Wrap(
 		fmt.Errorf("broker %d on %s is waiting, and starting it can lose %s: %s", c.Brokers[w.machine], w.machine, phrase.Count(w.Records(), "committed record"), w.describe()),
-		"start the other replicas or restore these files (%s#end-a-wait); otherwise, accept the loss with `ops up --accept-data-loss %s%s`",
-		startcheck.Manual, strings.Join(unique(slices.Concat(c.AcceptDataLoss, w.Topics())), ","), c.Option()))
+		"%s (%s#end-a-wait); otherwise, accept the loss with `ops up --accept-data-loss %s%s`",
+		restore, startcheck.Manual, strings.Join(unique(slices.Concat(c.AcceptDataLoss, w.Topics())), ","), c.Option()))
+}
+
+// copiesFor names, for each of w's incomplete replicas, the other waiting broker that has the most committed records, if it has more than w.
+func (c Check) copiesFor(ctx context.Context, w waiter, others []waiter) (copies []string) {
+	ends := parallel.Map(others, func(other waiter) map[string]int64 {
+		ends, err := c.Disks[other.machine].HighWatermarks(ctx)
+		if err != nil { // the advice then names no copy on that machine
+			return nil
+		}
+		for _, r := range other.Replicas {
+			ends[r.Name()] = r.End
+		}
+		return ends
+	})
+	for _, r := range w.Replicas {
+		best, source := r.End, ""
+		for i, other := range others {
+			if end := ends[i][r.Name()]; end > best {
+				best, source = end, other.machine
+			}
+		}
+		if source != "" {
+			copies = append(copies, r.Name()+" from "+source)
+		}
+	}
+	return copies
 }
 
 // OverrideAccepted lets one of the waiting brokers on the machines start, if the user has accepted the loss for all its topics.
