@@ -12,6 +12,7 @@ import (
 
 	"weir/provision/kafka"
 	kafkacluster "weir/provision/kafka/cluster"
+	"weir/provision/machine"
 	"weir/provision/remote"
 	"weir/provision/remote/timeout"
 	"weir/provision/zookeeper"
@@ -46,7 +47,7 @@ func (s *site) startFloor(ctx context.Context) (time.Duration, error) {
 	units := remote.QuoteAll(zookeeper.Unit, kafka.Unit)
 	dataDirs := remote.QuoteAll(s.ensemble().Layout.DataDir, s.brokers().Layout.DataDir)
 	if _, err := runOnAll(ctx, s.machines, "systemctl kill --signal KILL "+units+"; systemctl stop "+units+"; systemctl reset-failed; "+
-		"find "+dataDirs+" -mindepth 1 ! -name myid ! -name '.weir*' -delete; sync"); err != nil {
+		"find "+dataDirs+" -mindepth 1 ! -name myid ! -name '.weir*' -delete; sync; "+skipStartCheck); err != nil {
 		return 0, err
 	}
 	admin, err := newAdmin(s.brokers().Bootstrap())
@@ -99,3 +100,6 @@ func await(ctx context.Context, condition func(context.Context) error) error {
 		}
 	}
 }
+
+// skipStartCheck lets an empty broker start without the check of its logs, as it does when weir installs it.
+var skipStartCheck = "install -D /dev/null " + remote.Quote(machine.StartedPath(kafka.Unit))

@@ -103,6 +103,9 @@ func (i *installs) ansible(ctx context.Context) (time.Duration, error) {
 	if err := s.rival.declare(s.cluster, s.pack); err != nil {
 		return 0, err
 	}
+	if _, err := runOnAll(ctx, s.machines, skipStartCheck); err != nil {
+		return 0, err
+	}
 	changed, took, err := s.rival.play(ctx, installPlaybook, linear)
 	if err == nil && changed == 0 {
 		err = errors.New("the playbook made no changes on clean machines")

@@ -45,7 +45,7 @@ func (c recreatedCluster) emptiedReplica(t *testing.T) {
 	})
 	const found = "broker 3 is in the ISR of late-0, but is missing offsets 0 to 99"
 	wantAll(t, c.run(t, 10, "verify --only partitions"), found, "3 replicas are missing records")
-	wantAll(t, c.run(t, 1, "maintenance disable k-3 --yes"), "no changes were made", "broker 3 is missing records")
+	wantAll(t, c.run(t, 1, "maintenance disable k-3 --yes"), "no changes were made", "the new leader would lose records: broker 3 is in the ISR of late-")
 	c.wantRestarted(t, 0, func() { wantAll(t, c.run(t, 1, "roll --only k-1 --yes"), found) })
 	wantAll(t, c.run(t, 0, "repair --yes --no-verify"), "rebuild 3 replicas")
 	c.run(t, 0, "maintenance disable k-3 --yes")

@@ -99,9 +99,12 @@ func (c disksCluster) upgradeWeir(t *testing.T) {
 	c.produce(t, "orders", 1000)
 	before := c.pids(t)
 	c.usePrograms(t, repositoryOf(t)+"/bin")
-	c.run(t, 0, "drift")
+	drift := c.run(t, 10, "drift")
+	wantAll(t, drift, "weir-start-check.conf")
+	wantNone(t, drift, "/data")
 	wantAll(t, c.run(t, 0, "preview"), "record that /data is on /data")
 	c.run(t, 0, "up --yes --no-verify")
+	c.run(t, 0, "drift")
 	after := c.pids(t)
 	if t.Logf("broker PIDs before %v, after %v", before, after); fmt.Sprint(before) != fmt.Sprint(after) {
 		t.Error("a broker was restarted")

@@ -62,7 +62,7 @@ echo '# more' >>bin/kafka-topics.sh; rm LICENSE 2>/dev/null || rm -f bin/zookeep
 	// Changes that require restarting only the broker.
 	"weir-3": `echo log.roll.jitter.hours=1 >>/etc/weir/kafka/server.properties
 rm /etc/weir/kafka/consumer.properties
-mkdir /etc/systemd/system/weir-kafka.service.d; printf '[Service]\nNice=5\n' >/etc/systemd/system/weir-kafka.service.d/nice.conf; systemctl daemon-reload
+mkdir -p /etc/systemd/system/weir-kafka.service.d; printf '[Service]\nNice=5\n' >/etc/systemd/system/weir-kafka.service.d/nice.conf; systemctl daemon-reload
 chown nobody /var/log/weir/zookeeper
 sed -i 's|/etc/weir/kafka/log4j.properties|/etc/hostname|' /var/lib/weir/manifest/kafka.json`,
 }

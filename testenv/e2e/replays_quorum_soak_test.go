@@ -16,6 +16,7 @@ import (
 
 	"weir/provision/kafka"
 	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/startcheck"
 )
 
 // These tests replay the counterexamples that TestEnumeration in package quorum found, on real nodes.
@@ -224,7 +225,7 @@ func TestReplay_QuorumOfThreeVoters_Soak(t *testing.T) {
 		quorumPath{"a former voter was reformatted", "vvv-", "bbbc", func(t *testing.T, r quorumReplay, _, to roleLayout) {
 			r.loseDisks(t, kafka.Unit, 3)
 			r.killUpAt(t, 3, "test", "-s", "/var/lib/weir/kafka/meta.properties")
-			on(t, r.machine(3), "systemctl start "+kafka.Unit)
+			on(t, r.machine(3), "touch "+startcheck.OverrideFile(kafka.Unit)+"; systemctl start "+kafka.Unit)
 			eventually(t, "the broker has copied its replicas", func() bool { return inSync(r.records.brokers) == nil })
 			r.awaitLag(t, 3) // its old directory
 			r.apply(t, to)

@@ -17,6 +17,7 @@ import (
 
 	"weir/provision/kafka"
 	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/startcheck"
 )
 
 // These tests replay scenarios of the simulator on real nodes. In the model, the printed hints repair each of them.
@@ -92,6 +93,7 @@ func TestReplay_RoleChangeWithReformattedVoter_Soak(t *testing.T) {
 		_, err := c.machine(3).Exec(ctx, "test", "-s", "/var/lib/weir/kafka/meta.properties")
 		return err == nil
 	}, "up", "--yes")
+	on(t, c.machine(3), "touch "+startcheck.OverrideFile(kafka.Unit))
 	eventually(t, "systemd restarts the broker with both roles", func() bool {
 		return strings.Contains(on(t, c.machine(3), "ls /var/lib/weir/kafka"), "kept-0")
 	})
