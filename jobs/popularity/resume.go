@@ -105,10 +105,13 @@ func (s *startup) cannotResume(err error) error {
 // resumePartition returns a partition's totals as of its marker. If that belongs to an earlier state, they are all published again.
 func resumePartition(published snapshotlog.Contents, state string, partition int32, in inputLog) (*resumedPartition, error) {
 	m, found := published.Markers[partition]
-	until := published.Until(partition)
+	until, epoch := published.Until(partition), m.Epoch
+	for _, page := range published.Pages[partition] {
+		epoch = max(epoch, page.Epoch)
+	}
 	switch {
 	case (!found || m.State != state) && in.start == 0: // every record can still be counted
-		return &resumedPartition{}, nil
+		return &resumedPartition{position: store.Position{Epoch: epoch}}, nil
 	case !found:
 		return nil, unprovenError("it has no marker, and records have expired")
 	case m.Grammar > behavior.Grammar:
@@ -119,14 +122,11 @@ func resumePartition(published snapshotlog.Contents, state string, partition int
 		return nil, unprovenError(fmt.Sprintf("offset %d is beyond the log end offset %d", until, in.end))
 	}
 	r := &resumedPartition{position: store.Position{
-		Epoch: m.Epoch, First: m.FirstOffset, Next: m.NextOffset, Published: m.NextOffset, LeaderEpoch: m.LeaderEpoch,
+		Epoch: epoch, First: m.FirstOffset, Next: m.NextOffset, Published: m.NextOffset, LeaderEpoch: m.LeaderEpoch,
 		Pages: int64(m.Pages), Latest: m.Latest, Grammar: behavior.Grammar, Rejected: m.Rejected,
 	}}
 	if m.State != state {
 		r.position.Published = m.FirstOffset
-	}
-	for _, page := range published.Pages[partition] {
-		r.position.Epoch = max(r.position.Epoch, page.Epoch)
 	}
 	candidates := []int64{m.GrammarFrom}
 	if m.Grammar == 0 { // the pages after an older version's marker are either its own, or the first ones after an upgrade
