@@ -33,7 +33,7 @@ func (f Format) lines(ctx context.Context, in io.Reader) <-chan input {
 			}
 		}
 		for scanner.Scan() {
-			if !send(input{text: append([]byte(nil), scanner.Bytes()...)}) {
+			if !send(input{text: append([]byte{}, scanner.Bytes()...)}) { // nil would become a tombstone
 				return
 			}
 		}

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"errors"
 	"io"
 	"strings"
 	"testing"
@@ -80,7 +81,12 @@ func TestWriter_SkipsBlankLines(t *testing.T) {
 		config.Producer.Return.Successes = true
 		producer := mocks.NewAsyncProducer(t, config)
 		for range c.records {
-			producer.ExpectInputAndSucceed()
+			producer.ExpectInputWithCheckerFunctionAndSucceed(func(value []byte) error {
+				if value == nil {
+					return errors.New("got a tombstone, want a value")
+				}
+				return nil
+			})
 		}
 		w := writer{ProduceOptions: ProduceOptions{Topic: "t", Format: c.format}, producer: producer, limit: 1000}
 		w.loop(t.Context(), c.format.lines(t.Context(), strings.NewReader(c.in)))
