@@ -95,8 +95,12 @@ func (t Topic) warnOfAdoption(ctx context.Context, a TopicArgs, current kafka.To
 	if parts := kafka.Compare(a.topic().KeepingRestore(current), current).Parts(current.Config); len(parts) > 0 && !t.env.Repair.keepsTopic(a.Name) {
 		changes = "with these changes: " + remote.Plain(strings.Join(parts, "; "))
 	}
+	claim := "change deleteData from false to true"
+	if len(a.Brokers) == 0 { // an import needs the provider's own connection
+		claim = "use pulumi import, or " + claim
+	}
 	recorder.Warn(ctx, fmt.Sprintf("topic %s already exists with %s, and is adopted %s\n%s", a.Name, t.records(ctx, a), changes,
-		hint.Line("removing it from this stack will keep it; to own it, use pulumi import, or change deleteData from false to true ("+ownershipManual+")")))
+		hint.Line("removing it from this stack will keep it; to own it, "+claim+" ("+ownershipManual+")")))
 }
 
 // records describes the number of records in a topic.
