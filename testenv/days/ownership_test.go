@@ -140,8 +140,8 @@ func (d *day) checkAdoptionWarnings(u *stackUpdate, name string, r result) {
 	_, declared := u.declared.topics[name]
 	_, adoption, _ := strings.Cut(r.output, "topic "+name+" already exists")
 	switch all := u.state.topics[name]; {
-	case declared && all.only(claim{}) && !strings.Contains(adoption, "pulumi import"):
-		d.fault(r, "got no warning that topic %s already exists, want one that names pulumi import", name)
+	case declared && all.only(claim{}) && !strings.Contains(adoption, "to own it"):
+		d.fault(r, "got no warning that topic %s already exists, want one that says how to own it", name)
 	case !declared && all.only(claim{true, true, true}) && deletionIn(r.output, name) == "":
 		d.fault(r, "got no warning that the adopted topic %s is kept, want one with a command that deletes it", name)
 	}

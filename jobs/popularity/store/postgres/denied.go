@@ -67,7 +67,7 @@ func (s *Store) denied(what string, err error) error {
 		advice = fmt.Sprintf("as an administrator of database %s, run: GRANT CONNECT ON DATABASE %s TO %s; GRANT USAGE, CREATE ON SCHEMA %s TO %s",
 			p.database, p.database, p.role, p.schema, p.role)
 	case strings.HasPrefix(code, classInvalidAuthorization):
-		advice = "check the username and password in --store, and the server's pg_hba.conf"
+		advice = "check the username and password in --store, or the password in the secret job.NAME, and the server's pg_hba.conf"
 	default:
 		return nil
 	}
