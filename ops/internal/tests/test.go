@@ -100,7 +100,7 @@ Ctrl-C interrupts the command. The cluster keeps running until the command has c
 func (a commands) test(ctx context.Context, o keeper.Options, command []string, setupCode exit.Code) error {
 	path, err := exec.LookPath(command[0])
 	if err != nil {
-		return exit.Usage(err)
+		return a.setupFailed(exit.Usage(err), setupCode)
 	}
 	self, err := os.Executable()
 	if err != nil {
