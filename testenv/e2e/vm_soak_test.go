@@ -252,7 +252,7 @@ func (c *vmCluster) testReboot(t *testing.T) {
 
 // testUnflushedRecords cuts the power while a topic with Kafka's default flush policy is written, with the kernel's default writeback.
 func (c *vmCluster) testUnflushedRecords(t *testing.T) {
-	c.run(t, 0, "topic", "create", "unflushed", "--partitions", "3", "--config", "flush.messages=9223372036854775807")
+	c.run(t, 0, "topic", "create", "unflushed", "--partitions", "3", "--config", "flush.messages=9223372036854775807", "--yes")
 	l := newLedger("unflushed", []string{vm.Address + ":9092"}, loadConfig())
 	l.mustWrite(t)
 	stop := c.produce(t)
