@@ -101,5 +101,5 @@ func await(ctx context.Context, condition func(context.Context) error) error {
 	}
 }
 
-// skipStartCheck lets an empty broker start without the check of its logs, as it does when weir installs it.
+// skipStartCheck lets an empty broker start without the check of its logs, which weir's own installation skips too.
 var skipStartCheck = "install -D /dev/null " + remote.Quote(machine.StartedPath(kafka.Unit))

@@ -1,11 +1,16 @@
 package recorder
 
 import (
+	"context"
 	"errors"
+	"log/slog"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	p "github.com/pulumi/pulumi-go-provider"
 
 	"weir/provision/fleet/rollout"
 	"weir/provision/machine"
@@ -41,4 +46,18 @@ func TestProgress_ShowsEachPhaseOnceAndRepeatsLongWaits(t *testing.T) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	})
+}
+
+func TestProgress_NamesRemovedDynamicSetting(t *testing.T) {
+	var out strings.Builder
+	defer slog.SetDefault(slog.Default())
+	slog.SetDefault(slog.New(slog.NewTextHandler(&out, nil))) // without an engine, the provider's messages go there
+	new(Runs).Work(t.Context(), "urn:pulumi:prod::weir::weir:index:Kafka::kafka", machine.Change, false, func(ctx context.Context) (*p.InitializationFailed, error) {
+		report := StepReporter(context.WithValue(ctx, progressKey{}, newProgress(func(string) {})))
+		report(machine.Event{Machine: "m1", Step: machine.Step{Action: machine.Remove, Kind: "setting", Target: "log.retention.ms"}, Journaled: true})
+		return nil, nil
+	})
+	if want := `WARN msg="m1: remove setting log.retention.ms`; !strings.Contains(out.String(), want) {
+		t.Errorf("got %q, want %q", &out, want)
+	}
 }

@@ -42,6 +42,9 @@ func labeledStepReporter(ctx context.Context, label string) func(machine.Event) 
 			return
 		}
 		if phases := progressOf(ctx); phases != nil {
+			if ev.Machine != "" && ev.Step.Kind == "setting" && ev.Step.Action == machine.Remove { // it may have been set manually, and the preview skipped
+				Warn(ctx, fmt.Sprintf("%s: %s", ev.Machine, ev.Step))
+			}
 			phases.step(ev)
 			return
 		}
