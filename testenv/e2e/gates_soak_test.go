@@ -79,7 +79,9 @@ func (c *filesCluster) maintenanceWithDamage(t *testing.T) {
 	on(t, c.machine(node%3+1), "rm -r "+kafkaData+"/ledger-2")
 }
 
+// After the roll, the first check of the retention usually falls into the repair.
 func (c *filesCluster) repairTwoReplicas(t *testing.T) {
+	c.must(t, 0, "roll --yes")
 	node, _ := c.damageController(t, "rm -r ledger-?")
 	on(t, c.machine(node%3+1), "rm -r "+kafkaData+"/ledger-?")
 	c.editCluster(t, func(_, kafka section) { kafka["startWaitSeconds"] = 1 }) // an invalid edit must not hide the damage

@@ -25,6 +25,8 @@ var (
 	damageScript string
 	//go:embed damage.awk
 	damageRules string
+	//go:embed recreate.sh
+	recreateScript string
 
 	// dataPath matches a log directory itself, and the names of Kafka's files in it.
 	dataPath = regexp.MustCompile(`^(\.|\.lock|meta\.properties|[a-z-]+-checkpoint|[\w.-]+-\d+(/\w[\w.-]*)?)$`)
@@ -181,7 +183,7 @@ func isEntry(name string) bool {
 	return strings.Trim(name, ".") != "" && !strings.ContainsAny(name, "/`")
 }
 
-// RecreateDirectories creates the missing directories of the files' replicas, empty and with the owner of their log directory.
+// RecreateDirectories creates the missing directories of the files' replicas, without segments and with the owner of their log directory.
 func (d Disk) RecreateDirectories(ctx context.Context, files Damage) error {
 	if len(files) == 0 {
 		return nil
@@ -190,7 +192,7 @@ func (d Disk) RecreateDirectories(ctx context.Context, files Damage) error {
 	for _, f := range files {
 		dirs = append(dirs, path.Join(f.Dir, f.Log()))
 	}
-	text := "set -e -- " + remote.QuoteAll(dirs...) + "\n" + `for dir do if [ ! -e "$dir" ]; then mkdir -m 750 -- "$dir"; chown -h --reference="${dir%/*}/" -- "$dir"; fi; done` + "\n"
+	text := fmt.Sprintf("set -- %s\nunit=%s config=\n", remote.QuoteAll(dirs...), remote.Quote(cmp.Or(d.Unit, kafka.Unit))) + unit.FilesScript + recreateScript
 	_, err := d.Machine.Run(ctx, remote.Script{Step: "recreate the replicas' directories", Text: text, Root: true})
 	return err
 }
