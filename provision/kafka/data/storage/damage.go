@@ -183,7 +183,7 @@ func isEntry(name string) bool {
 	return strings.Trim(name, ".") != "" && !strings.ContainsAny(name, "/`")
 }
 
-// RecreateDirectories creates the missing directories of the files' replicas, without segments and with the owner of their log directory.
+// RecreateDirectories creates the missing directories of the files' replicas, without segments and as the broker's user.
 func (d Disk) RecreateDirectories(ctx context.Context, files Damage) error {
 	if len(files) == 0 {
 		return nil

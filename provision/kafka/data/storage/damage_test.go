@@ -169,20 +169,24 @@ func TestDamage_RealShell(t *testing.T) {
 }
 
 func TestRecreateDirectories_KeepsDeletedSegmentsFromExpiring(t *testing.T) {
-	dir := t.TempDir()
-	disk := runningNode(t, dir)
-	shellIn(t, dir, "rm -r data/t-0")
-	before, err := disk.Scan(t.Context())
-	if err := errors.Join(err, disk.RecreateDirectories(t.Context(), before.Damage)); err != nil {
-		t.Fatal(err)
-	}
-	for _, name := range []string{"0.timeindex", "5.timeindex"} {
-		got, err := os.ReadFile(dir + "/data/t-0/" + name)
-		if len(got) != 12 || int64(binary.BigEndian.Uint64(got)) < time.Now().UnixMilli() {
-			t.Errorf("%s: got %x, %v; want one entry with a future timestamp", name, got, err)
-		}
-	}
-	if got, err := disk.Scan(t.Context()); err != nil || !slices.Equal(got.Damage, before.Damage) {
-		t.Errorf("got %v, %v; want %v as before", got.Damage, err, before.Damage)
+	for name, damage := range map[string]string{"missing": "rm -r data/t-0", "empty": "rm data/t-0/*"} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			disk := runningNode(t, dir)
+			shellIn(t, dir, damage)
+			before, err := disk.Scan(t.Context())
+			if err := errors.Join(err, disk.RecreateDirectories(t.Context(), before.Damage)); err != nil {
+				t.Fatal(err)
+			}
+			for _, name := range []string{"0.timeindex", "5.timeindex"} {
+				got, err := os.ReadFile(dir + "/data/t-0/" + name)
+				if len(got) != 12 || int64(binary.BigEndian.Uint64(got)) < time.Now().UnixMilli() {
+					t.Errorf("%s: got %x, %v; want one entry with a future timestamp", name, got, err)
+				}
+			}
+			if got, err := disk.Scan(t.Context()); err != nil || !slices.Equal(got.Damage, before.Damage) {
+				t.Errorf("got %v, %v; want %v as before", got.Damage, err, before.Damage)
+			}
+		})
 	}
 }

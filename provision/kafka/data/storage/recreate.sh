@@ -5,12 +5,19 @@
 # The next start deletes those indexes, because they have no segments.
 set -e
 cd /
-segments=$(as_user find "/proc/${pid:?}/fd" -lname '*[0-9].log (deleted)' -printf '%l\n' 2>/dev/null | sort)
-for dir do
-  if [ -e "$dir" ]; then continue; fi
-  offsets=$(printf '%s\n' "$segments" | replica=${dir##*/} awk -F / 'NF > 1 && $(NF - 1) == ENVIRON["replica"] { sub(/\..*/, "", $NF); print $NF }')
-  mkdir -m 750 -- "$dir"
-  chown -h --reference="${dir%/*}/" -- "$dir"
+{
+  as_user find "/proc/${pid:?}/fd" -lname '*[0-9].log (deleted)' -printf 'segment %l\n' 2>/dev/null || :
+  printf 'replica %s\n' "$@"
+} | awk -F / '
+  /^segment / { split($NF, name, "."); offsets[$(NF - 1)] = offsets[$(NF - 1)] " " name[1] }
+  /^replica / && !seen[$0]++ { print substr($0, 9); print offsets[$NF] }
+' | while IFS= read -r dir && read -r offsets; do
+  if [ ! -e "$dir" ]; then (cd "${dir%/*}/" && as_user mkdir -m 750 -- "${dir##*/}"); fi
+  if [ -z "$offsets" ] || [ ! -d "$dir" ]; then continue; fi
+  # An existing directory also lacks the indexes if it was emptied, or if an earlier run was interrupted.
   # shellcheck disable=SC2016,SC2086 # a script, and a list of numbers
-  (cd "$dir" && as_user sh -ec 'for offset do printf "\0\0\177\0\0\0\0\0\0\0\0\0" 1<>"$offset.timeindex"; done' sh $offsets)
+  (cd "$dir" && as_user sh -ec 'for offset do
+    if [ ! -w . ] || [ -e "$offset.log" ] || [ -s "$offset.timeindex" ]; then continue; fi
+    printf "\0\0\177\0\0\0\0\0\0\0\0\0" 1<>"$offset.timeindex"
+  done' sh $offsets)
 done
