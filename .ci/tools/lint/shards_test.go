@@ -68,14 +68,7 @@ func TestShards_ProblemsAreReported(t *testing.T) {
 }
 
 func TestSoak_ResumeSkipsOnlyPassedShards(t *testing.T) {
-	dir := t.TempDir()
-	script := filepath.Join(dir, ".ci/tools/soak.sh")
-	const shards = "a: test ! -e interrupt || kill -KILL 0\nb: test -e fixed\n"
-	err := errors.Join(os.MkdirAll(filepath.Dir(script), 0o755), os.WriteFile(script, []byte(read(t, "../soak.sh")), 0o644),
-		os.WriteFile(filepath.Join(dir, ".ci/shards"), []byte(shards), 0o644))
-	if err != nil {
-		t.Fatal(err)
-	}
+	dir, script := soakCheckout(t, map[string]string{".ci/shards": "a: test ! -e interrupt || kill -KILL 0\nb: test -e fixed\n"})
 	for _, run := range []struct {
 		before, resume, started string
 		passes                  bool
@@ -95,6 +88,38 @@ func TestSoak_ResumeSkipsOnlyPassedShards(t *testing.T) {
 			t.Fatalf("got the shards %q and the error %v, want %+v:\n%s", started, err, run, out)
 		}
 	}
+}
+
+func TestSoak_ResumeSkipsPassedTests(t *testing.T) {
+	dir, script := soakCheckout(t, map[string]string{
+		".ci/shards": "a:\n  1  p  TestOne\n  1  p  TestOneMore\n",
+		"go.mod":     "module m\n",
+		"p/p_test.go": `package p; import "testing"
+			func TestOne(*testing.T) {}
+			func TestOneMore(t *testing.T) { t.Run("step", func(*testing.T) {}); t.Fail() }`,
+	})
+	for _, run := range []struct{ resume, want string }{{"1", "TestOne TestOneMore"}, {"1", "TestOneMore"}, {"", "TestOne TestOneMore"}} {
+		cmd := exec.CommandContext(t.Context(), "bash", script, "a")
+		cmd.Dir, cmd.Env = dir, append(os.Environ(), "WEIR_SOAK_RESULTS=", "RESUME="+run.resume)
+		out, err := cmd.CombinedOutput()
+		if got := strings.Join(captures(regexp.MustCompile(`RUN +(\w+)\n`), string(out)), " "); got != run.want || err == nil {
+			t.Fatalf("RESUME=%s: got the tests %q and the error %v, want %q and a failure:\n%s", run.resume, got, err, run.want, out)
+		}
+	}
+}
+
+// soakCheckout creates a directory with soak.sh and the files.
+func soakCheckout(t *testing.T, files map[string]string) (dir, script string) {
+	t.Helper()
+	dir = t.TempDir()
+	files[".ci/tools/soak.sh"] = read(t, "../soak.sh")
+	for name, text := range files {
+		name = filepath.Join(dir, name)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(name), 0o755), os.WriteFile(name, []byte(text), 0o644)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return dir, filepath.Join(dir, ".ci/tools/soak.sh")
 }
 
 // shardProblems compares a list of shards with the defined tests, which have the form "PACKAGE NAME".
