@@ -182,7 +182,8 @@ func (b authBroker) adopt(t *testing.T) {
 	wantAll(t, r.stdout, "-Dexample.phrase is omitted", "is healthy")
 	b.wantUsers(t, "after adoption")
 	secrets := []string{"filled-example", "late-example", "plain-word_1"}
-	wantNone(t, r.all()+on(t, m, "cat /etc/systemd/system/weir-* /etc/weir/kafka/server.properties; ps -C java -o args= -ww"), secrets...)
+	files := on(t, m, "find -L /etc/systemd/system/weir-* /etc/weir/kafka/server.properties -type f -exec cat {} +")
+	wantNone(t, r.all()+files+on(t, m, "ps -C java -o args= -ww"), secrets...)
 	wantNoFileWith(t, b.dir, secrets)
 	wantAll(t, b.mustOps(t, 0, "up", "--stack", b.stack, "--no-verify").stdout, "no changes, checked in")
 }
