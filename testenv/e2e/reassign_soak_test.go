@@ -161,7 +161,7 @@ func (b *backgroundOps) wait(t *testing.T, code int) string {
 		t.Fatalf("%s is still running after %s", b.cmd, opsTimeout)
 	}
 	if got := b.cmd.ProcessState.ExitCode(); got != code {
-		t.Errorf("%s: exit code %d, want %d", b.cmd, got, code)
+		t.Errorf("%s: got exit code %d, want %d", b.cmd, got, code)
 	}
 	return b.output()
 }
@@ -233,7 +233,7 @@ func wantNoReplicaOn(t *testing.T, admin sarama.ClusterAdmin, id int32, topics .
 	t.Helper()
 	for _, topic := range topics {
 		if all := replicasOfTopic(t, admin, topic); len(all) == 0 || slices.Contains(slices.Concat(all...), id) {
-			t.Errorf("topic %s has replicas %v, want none on broker %d", topic, all, id)
+			t.Errorf("topic %s: got the replicas %v, want none on broker %d", topic, all, id)
 		}
 	}
 }
@@ -278,7 +278,7 @@ func (c reassignCluster) readsForeignTimestamps(t *testing.T) {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	if got := c.run(t, 0, "console consumer times --from-beginning --count 2 -f json"); strings.Count(got, "2026-03-04T10:00:00Z") != 2 {
-		t.Error("want two records with that timestamp")
+		t.Errorf("got %q, want two records with the timestamp 2026-03-04T10:00:00Z", got)
 	}
 }
 
@@ -303,7 +303,7 @@ func (c reassignCluster) respectsCordons(t *testing.T) {
 	wantNoReplicaOn(t, admin, 3, "shared")
 	wantAll(t, c.run(t, 0, "topic reassign --remove-throttles --yes"), "no throttles remain")
 	if got := cordonOf(t, admin, 3); got != "*" {
-		t.Errorf("the operator's cordon is %q, want it unchanged", got)
+		t.Errorf("got the cordon %q, want the operator's *", got)
 	}
 }
 
@@ -325,7 +325,7 @@ func (c reassignCluster) drainsWhileTopicsChange(t *testing.T) {
 	partitions := 1
 	for ; drain.running() && !strings.Contains(drain.output(), "batch 5 of"); time.Sleep(100 * time.Millisecond) {
 		if cordonOf(t, admin, 4) != "*" && !strings.Contains(drain.output(), "batch 5 of") {
-			t.Errorf("broker 4 is not cordoned during the drain, after:\n%s", drain.output())
+			t.Errorf("got no cordon on broker 4 after this output, want one throughout the drain:\n%s", drain.output())
 			break
 		}
 		if partitions < 8 && !strings.Contains(drain.output(), "batch 4 of") {
@@ -333,10 +333,14 @@ func (c reassignCluster) drainsWhileTopicsChange(t *testing.T) {
 			c.mustOps(t, 0, "topic", "alter", "growing", "--partitions", fmt.Sprint(partitions), "--yes", "--stack", c.stack)
 		}
 	}
-	wantAll(t, drain.wait(t, 0), "skipped b-deleted-0: its topic was deleted", "skipped c-recreated-0: its topic was recreated", "done, lag ")
+	out := drain.wait(t, 0)
+	wantAll(t, out, "skipped b-deleted-0: its topic was deleted", "skipped c-recreated-0: its topic was recreated")
+	if lag := regexp.MustCompile(`done, \d+ (B|KiB|MiB) left`); !lag.MatchString(out) {
+		t.Errorf("got this output, want it to match %q:\n%s", lag, out)
+	}
 	wantNoReplicaOn(t, admin, 4, "a-large", "c-recreated", "growing", "orders", "slow")
 	if got := cordonOf(t, admin, 4); got != "" || partitions == 1 {
-		t.Errorf("after the drain, the cordon is %q and growing has %d partitions; want no cordon and several partitions", got, partitions)
+		t.Errorf("after the drain: got the cordon %q and %d partitions of growing, want no cordon and several partitions", got, partitions)
 	}
 }
 
@@ -355,7 +359,7 @@ func (c reassignCluster) drainsLatePartitions(t *testing.T) {
 	wantAll(t, drain.wait(t, 0), "skipped reborn-0", "also moving 2 partitions")
 	wantNoReplicaOn(t, admin, 4, "reborn")
 	if got := cordonOf(t, admin, 4); got != dir {
-		t.Errorf("the operator's cordon is %q, want %q", got, dir)
+		t.Errorf("got the cordon %q, want the operator's %q", got, dir)
 	}
 }
 
@@ -405,7 +409,7 @@ func (c reassignCluster) cancelsMovesToDeadBroker(t *testing.T) {
 	wantAll(t, c.run(t, 0, "drain 4 --yes"), "cancelled another tool's move of big-0")
 	wantNoReplicaOn(t, admin, 4, "big", "stranded")
 	if got := replicasOfTopic(t, admin, "big")[0]; !slices.Equal(got, []int32{1, 2}) {
-		t.Errorf("big-0 has replicas %v, want its original ones", got)
+		t.Errorf("big-0: got the replicas %v, want its original ones", got)
 	}
 }
 
