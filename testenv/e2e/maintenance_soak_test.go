@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -147,8 +148,15 @@ func TestMaintenance_ZooKeeper_Soak(t *testing.T) {
 	c := startMaintenanceCluster(t, inZooKeeperMode...)
 	writes := startLoadOn(t, "orders", c.brokers, loadConfig())
 	on(t, testenv.Machine{Stack: c.stack, Name: "k-3"}, "systemctl stop weir-kafka.service")
-	c.run(t, 0, "maintenance enable k-3 --yes")
-	c.run(t, 0, "repair --yes")
+	c.run(t, 0, "maintenance enable k-3 --reason test --yes")
+	for _, replicas := range c.kcatReplicas(t, "orders") {
+		if slices.Contains(replicas[:len(replicas)-1], 3) {
+			t.Errorf("got the replicas %v, want broker 3 last", replicas)
+		}
+	}
+	wantAll(t, c.kafkaTool(t, "kafka-configs.sh", "--entity-type brokers --entity-default --alter --add-config max.connections=5000"), "Completed updating")
+	setClusterWide(t, c.admin(t), "max.connections", "")
+	wantAll(t, c.run(t, 0, "repair --yes")+c.run(t, 0, "status"), "broker 3 on k-3 is in maintenance")
 	c.wantLeaders(t, "orders", "map[1:15 2:15]")
 	c.run(t, 0, "roll --yes")
 	time.Sleep(automaticElections)

@@ -55,7 +55,6 @@ func TestPlacement_Soak(t *testing.T) {
 
 func TestPlacement_ZooKeeper_Soak(t *testing.T) {
 	c := startBrokers(t, "placement", placementNet, strings.NewReplacer(inZooKeeperMode...).Replace(placementConfig))
-	t.Run("stopped_broker", c.demotesStoppedBroker)
 	t.Run("drained_broker", func(t *testing.T) { c.keepsDrainedBrokerEmpty(t, "") })
 	t.Run("erased_rebuild_lists", c.rebuildSurvivesVerify)
 	t.Run("standing_throttle", c.keepsStandingThrottle)
@@ -142,12 +141,12 @@ func (c reassignCluster) keepsDrainedBrokerEmpty(t *testing.T, cordon string) {
 		"up --yes", "balance --sample 0 --yes", "drift",
 	} {
 		if c.run(t, 0, line); slices.Contains(slices.Concat(c.kcatReplicas(t, "")...), 4) {
-			t.Errorf("broker 4 has replicas after ops %s", line)
+			t.Errorf("after ops %s: got replicas on broker 4, want none", line)
 		}
 	}
 	wantAll(t, c.run(t, 1, "topic create wide --replication-factor 4 --yes"), "broker 4 is drained and in maintenance")
 	if got := cordonOf(t, admin, 4); got != cordon {
-		t.Errorf("the cordon is %q, want %q", got, cordon)
+		t.Errorf("got the cordon %q, want %q", got, cordon)
 	}
 	if cordon == "" {
 		c.create(t, "foreign", 0, []int32{1, 4})
@@ -200,28 +199,13 @@ func (c reassignCluster) keepsStandingThrottle(t *testing.T) {
 	wantAll(t, c.run(t, 0, "topic reassign --remove-throttles --yes"), "no throttles remain")
 	c.run(t, 0, "drift")
 	if got := clusterWide(t, admin)[adminapi.FollowerRate]; got != rate {
-		t.Errorf("the rate is %q, want %s", got, rate)
+		t.Errorf("got the rate %q, want %s", got, rate)
 	}
 	check(t, c.write(c.stack, config))
 	c.run(t, 0, "up --yes")
 	if got := clusterWide(t, admin)[adminapi.FollowerRate]; got != "" || pids() != before {
-		t.Errorf("the rate is %q after its removal, or a broker has restarted", got)
+		t.Errorf("after the removal: got the rate %q and PIDs %q, want no rate and PIDs %q", got, pids(), before)
 	}
-}
-
-func (c reassignCluster) demotesStoppedBroker(t *testing.T) {
-	on(t, testenv.Machine{Stack: c.stack, Name: "k-3"}, "systemctl stop weir-kafka.service")
-	c.run(t, 0, "maintenance enable k-3 --reason test --yes")
-	for _, replicas := range c.kcatReplicas(t, "orders") {
-		if slices.Contains(replicas[:len(replicas)-1], 3) {
-			t.Errorf("broker 3 is not last in %v", replicas)
-		}
-	}
-	wantAll(t, c.kafkaTool(t, "kafka-configs.sh", "--entity-type brokers --entity-default --alter --add-config max.connections=5000"), "Completed updating")
-	setClusterWide(t, c.admin(t), "max.connections", "")
-	wantAll(t, c.run(t, 0, "repair --yes --no-verify")+c.run(t, 0, "status"), "broker 3 on k-3 is in maintenance")
-	c.run(t, 0, "maintenance disable k-3 --yes")
-	c.wantLeaders(t, "orders", "map[1:1 2:1 3:1 4:1]")
 }
 
 func (c reassignCluster) rebuildSurvivesVerify(t *testing.T) {
