@@ -108,7 +108,7 @@ func wantRepairable(t *testing.T, s project) {
 	})
 	step(t, "damaged replica", func(t *testing.T) {
 		on(t, damaged, "rm "+kafkaData+"/orders-0/*.log")
-		wantAll(t, s.shell(t, pulumiFailed, "sed -i s/320m/321m/ Pulumi*.yaml && "+pulumiUp).all(), "before any broker restarts", "ops repair")
+		wantAll(t, s.shell(t, pulumiFailed, "sed -i s/320m/321m/ Pulumi*.yaml && "+pulumiUp).all(), "ops repair", "before the broker restarts")
 		s.shell(t, 0, "sed -i s/321m/320m/ Pulumi*.yaml")
 		wantAll(t, s.shell(t, 0, "ops repair --dry-run").all(), "to rebuild 1 replica")
 		output := follow(t, verify, " --yes")
