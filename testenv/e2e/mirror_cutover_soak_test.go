@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -10,6 +11,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"weir/provision/kafka"
+	"weir/provision/kafka/startcheck"
 )
 
 // Both clusters are created by the last version whose release digests covered the tool scripts.
@@ -58,7 +62,7 @@ done`
 	wantAll(t, on(t, next, tools+"kafka-configs.sh --version 2>&1 || true"), "Could not find or load main class")
 	for _, s := range []sshStack{m.old, m.next} {
 		s.usePrograms(t, filepath.Join(repositoryOf(t), "bin"))
-		s.mustOps(t, 0, "drift")
+		s.wantOnlyStartCheckMissing(t)
 	}
 	on(t, old, "echo exit >>"+tools+"kafka-topics.sh; rm "+tools+"zookeeper-shell.sh") // ZooKeeper and the broker share this release
 	wantAll(t, m.old.mustOps(t, 10, "drift").stdout, "kafka-topics.sh", "zookeeper-shell.sh")
@@ -74,6 +78,26 @@ done`
 		t.Errorf("got PIDs %q, want %q", strings.Fields(after), strings.Fields(before))
 	}
 	t.Logf("the servers' processes are still %q", strings.Fields(before))
+}
+
+// wantOnlyStartCheckMissing checks the drift of a cluster that predates the start check.
+func (s sshStack) wantOnlyStartCheckMissing(t *testing.T) {
+	t.Helper()
+	type item struct{ Kind, Target, Found string }
+	var report struct {
+		Machines []struct{ Differences []item }
+		Cluster  []item
+	}
+	out, dropIn := s.mustOps(t, 10, "drift", "-o", "json").stdout, startcheck.DropIn(kafka.Unit)
+	wantAll(t, out, dropIn)
+	wantNone(t, out, `"unreachable"`)
+	check(t, json.Unmarshal([]byte(out), &report))
+	want := []string{dropIn, filepath.Dir(dropIn), "/etc/weir/kafka/start-check.sh", "/etc/weir/kafka/StartCheck.java", "/var/lib/weir/manifest/kafka.json"}
+	for _, d := range slices.Concat(report.Cluster, report.Machines[0].Differences) {
+		if !slices.Contains(want, d.Target) {
+			t.Errorf("stack %s: got the drift %+v, want only %q", s.stack, d, want)
+		}
+	}
 }
 
 func (m *mirrorLab) status(t *testing.T, code int, flags ...string) string {
