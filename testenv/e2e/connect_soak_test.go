@@ -15,12 +15,11 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// No row is missing after a killed worker, a rolling restart or an outage of either database. The other steps cover
-// the rest of a connector's life.
+// No row is missing after a rolling restart or an outage of either database. The other steps cover
+// the rest of a connector's life. The suite connect covers a killed worker.
 func TestConnect_Acceptance_Soak(t *testing.T) {
 	p := newPipeline(t, "monitoring: {interval: 5s, alerts: {ConnectTaskFailed: 10s, ConnectSourceDisconnected: 10s}}\n", 1, 2)
 	step(t, "deploy", p.deploy)
-	t.Run("killed worker", p.survivesKilledWorker)
 	t.Run("rolling restart", func(t *testing.T) {
 		before := strings.Fields(p.pids(t, "weir-connect.service"))
 		p.underLoad(t, func() { p.mustOps(t, 0, "roll", "--connect", "--yes") })
