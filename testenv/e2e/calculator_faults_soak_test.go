@@ -31,23 +31,6 @@ func TestCalculator_ExactlyOnceUnderRandomFaults_Soak(t *testing.T) {
 	}
 }
 
-// Each kill can hit a calculator or producer that is still recovering from the previous one.
-func TestCalculator_ExactlyOnceAcrossConsecutiveKills_Soak(t *testing.T) {
-	state := filepath.Join(t.TempDir(), "state")
-	x := newTrial(t, "consecutive-kills", faultSeed(t), "--state-dir", state)
-	x.startCalculator(0)
-	x.produce()
-	x.awaitRecords(20_000)
-	for range 3 {
-		x.killAndRestart(0)
-	}
-	x.awaitRecords(5_000)
-	x.finish()
-	if err := x.checkTotals(onDisk(state)); err != nil {
-		t.Fatal(err)
-	}
-}
-
 // commonFaults returns the faults that apply to every kind of store.
 func (x *trial) commonFaults(instances int) []func() {
 	broker := func() string { return fmt.Sprintf("weir-%d", 1+x.random.IntN(3)) }
@@ -88,6 +71,10 @@ func soakDirectory(t *testing.T, seed uint64, round int) {
 	x := newTrial(t, fmt.Sprintf("soak-disk-%d", round), seed, "--state-dir", state)
 	x.startCalculator(0)
 	x.produce()
+	x.awaitRecords(20_000)
+	for range 3 { // each kill can hit a calculator or producer that is still recovering from the previous one
+		x.killAndRestart(0)
+	}
 	faults := x.commonFaults(1)
 	if limited {
 		faults = append(faults, func() { x.fullDisk(dir) })
