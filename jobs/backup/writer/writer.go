@@ -138,10 +138,19 @@ func (w *Writer) adoptSegments(ctx context.Context, t *archive.Topic) error {
 					w.reportGap(t, gap)
 				}
 			}
+			s.Gaps = slices.DeleteFunc(s.Gaps, func(g archive.Gap) bool { return copied(t.Progress, g) })
 			t.Progress = s.Progress
 			grow(t, max(len(t.Next), len(t.First)))
 		}
 	}
+}
+
+// copied reports whether a copy has passed the offsets of a gap without missing any. Aborted records need no segment, so a writer that
+// was replaced before they were passed can still write the next segment, and lists them as a gap once Kafka has deleted them.
+func copied(p archive.Progress, g archive.Gap) bool {
+	return g.Until <= archive.At(p.Next, int(g.Partition)) && !slices.ContainsFunc(p.Gaps, func(known archive.Gap) bool {
+		return known.Partition == g.Partition && known.From < g.Until && g.From < known.Until
+	})
 }
 
 // Checkpoint stores everything that has been copied, with the current settings and group offsets.

@@ -88,6 +88,27 @@ func TestCheckpoint_RecordsGapOfTopicCreatedWhileStopped(t *testing.T) {
 	wantText(t, b.Head(t).Incidents, "topic new: Kafka deleted offsets 0 to 0 of partition 0")
 }
 
+func TestOpen_IgnoresReplacedWritersGapInAbortedRecords(t *testing.T) {
+	b, log := newBackup(t, "delete")
+	for producer, value := range []string{"x", "c"} {
+		batch := fetchtest.Values(log.End, b.Now.UnixMilli(), value)
+		batch.Attributes, batch.Producer = fetchtest.Transactional, int64(producer)
+		log.Write(batch)
+	}
+	log.EndTransaction(0, b.Now.UnixMilli(), true) // the open transaction hides this marker
+	replaced := b.Writer
+	b.Writer = nil
+	b.Checkpoint(t)
+	log.Start = log.Stable()
+	log.EndTransaction(1, b.Now.UnixMilli(), false)
+	if err := replaced.Checkpoint(t.Context()); err == nil {
+		t.Fatal("got a checkpoint from the replaced writer, want only its segment")
+	}
+	b.Writer = nil
+	want(t, b, 0, "active:abc")
+	wantText(t, b.Head(t).In(archive.Active, "orders").Gaps, "[]")
+}
+
 func TestCheckpoint_KeepsRecordsThatKafkaLost(t *testing.T) {
 	b, log := newBackup(t, "delete")
 	log.Remove(1, 2)
