@@ -51,6 +51,10 @@ needs() {
 installation() {
   if [ -z "$fragment" ]; then return 0; fi
   needs -e "$fragment" text
+  # systemd ignores a drop-in that is missing or empty, but would run a truncated command.
+  set +f
+  for drop_in in "$fragment".d/weir-*.conf; do [ ! -s "$drop_in" ] || needs -e "$drop_in" text; done
+  set -f
   # A drop-in may run the unit file's program through a shell.
   case $program in /*) needs -x "$program" ;; esac
   # shellcheck disable=SC2013 # the pattern excludes spaces

@@ -142,6 +142,7 @@ func TestDamage_RealShell(t *testing.T) {
 		"deleted high watermarks":    {"rm data/replication-*", "checkpoint replication-offset-checkpoint is missing"},
 		"disabled cleaner":           {"rm data/cleaner-*; echo log.cleaner.enable=false >>etc/server.properties", ""},
 		"empty checkpoint":           {": >data/cleaner-offset-checkpoint", ""},
+		"partial drop-in":            {"mkdir unit.d; printf Exec >unit.d/weir-a.conf; printf x >unit.d/own.conf", "installation weir-a.conf ends in the middle of a line"},
 		"partial configuration":      {"truncate -s 25 etc/server.properties", "installation server.properties ends in the middle of a line"},
 		"failed read":                {`echo "` + failedRead + `t-0/5.log." >journal`, "log t-0/5.log is corrupt"},
 		"failed read of an old file": {`echo "` + failedRead + `t-0/3.log." >journal`, ""},
