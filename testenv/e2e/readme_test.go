@@ -30,6 +30,7 @@ func testReadme_PulumiUp(t *testing.T) {
 	step(t, "install", r.install)
 	step(t, "ops verify", r.verify)
 	step(t, "no changes", r.updateWithoutChanges)
+	step(t, "preview of a replacement", r.previewReplacement)
 	step(t, "rolling restart", r.restart)
 	step(t, "power failure", r.bootWithEmptyBroker)
 	step(t, "destroy", r.destroy)
@@ -70,6 +71,14 @@ func (r readme) updateWithoutChanges(t *testing.T) {
 	r.shell(t, 0, "pulumi up --yes --skip-preview --expect-no-changes")
 	wantAll(t, r.shell(t, 0, "ops repair --dry-run").stdout, "no changes")
 	wantAll(t, r.shell(t, 0, "ops up --yes --no-verify").stdout, "no changes")
+}
+
+// The new container does not exist yet, and the old one is still serving under its broker ID.
+func (r readme) previewReplacement(t *testing.T) {
+	const old, successor = "name: readme-3, address: " + readmeNetwork + "13", "name: readme-4, replaces: readme-3, address: " + readmeNetwork + "14"
+	r.rewrite(t, r.filePath(), old, successor)
+	wantAll(t, r.shell(t, 0, "ops preview").all(), "Machine readme-4")
+	r.rewrite(t, r.filePath(), successor, old)
 }
 
 func (r readme) restart(t *testing.T) {

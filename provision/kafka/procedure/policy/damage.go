@@ -3,10 +3,12 @@ package policy
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"weir/provision/fleet"
 	"weir/provision/fleet/rollout"
 	"weir/provision/kafka/procedure/restartgate"
+	"weir/provision/kafka/procedure/safety"
 )
 
 // decidedAhead asks for the decision on all restarts before anything changes, so that a refusal is part of the plan.
@@ -21,10 +23,13 @@ func (g decidedAhead) MayStart(ctx context.Context, starts []rollout.Start) (lat
 		return later, err
 	}
 	var restarted []string
+	observed := g.roll.Observed()
 	for _, s := range starts {
-		if s.Runs {
+		if s.New { // it has no files yet, although the machine that it replaces may be serving under its ID
+			observed.Nodes = slices.DeleteFunc(observed.Nodes, func(n safety.Node) bool { return n.Machine == s.Machine })
+		} else if s.Runs {
 			restarted = append(restarted, s.Machine)
-		} else if !s.New && g.roll.Declares(s.Machine) {
+		} else if g.roll.Declares(s.Machine) {
 			return later, nil
 		}
 	}
@@ -32,6 +37,6 @@ func (g decidedAhead) MayStart(ctx context.Context, starts []rollout.Start) (lat
 	if i.Ahead = true; len(i.Nodes) == 0 {
 		return later, nil
 	}
-	d, _ := g.roll.Observed().Decide(ctx, i)
+	d, _ := observed.Decide(ctx, i)
 	return later, cmp.Or(ctx.Err(), d.Err())
 }
