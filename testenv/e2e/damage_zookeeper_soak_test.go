@@ -147,7 +147,7 @@ func TestDamage_DuringUpdate_Soak(t *testing.T) {
 	if got := c.mainPIDs(t, "weir-kafka"); !slices.Equal(got, want) {
 		t.Fatalf("got the broker PIDs %v, want %v", got, want)
 	}
-	c.must(t, 0, "repair --yes --no-verify")
+	wantAll(t, c.must(t, 1, "repair --yes --no-verify"), "only the damaged data was repaired", "ops up")
 	c.must(t, 0, "verify --exit-when-healthy --interval 1s --timeout 90s --only partitions")
 	c.mustOps(t, 0, "up", "--yes", "--no-verify")
 	c.rollAll(t)
