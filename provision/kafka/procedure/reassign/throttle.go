@@ -12,6 +12,7 @@ import (
 	"weir/provision/fleet/rollout"
 	"weir/provision/inventory"
 	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/data/throttle"
 	"weir/provision/message/hint"
 	"weir/provision/remote/timeout"
@@ -115,13 +116,19 @@ func (r Run) release(ctx context.Context, all []Throttle) error {
 		}
 		if _, live := view.Brokers[t.Broker]; live || t.Topic != "" || unknown != nil {
 			reachable = append(reachable, t)
-		} else if slices.Contains(slices.Collect(maps.Values(r.Session.Cluster.Kafka.Brokers)), t.Broker) {
+		} else if r.isMember(view, t.Broker) {
 			deferred = append(deferred, t)
-		} // otherwise the broker has left the cluster
+		}
 	}
 	for _, group := range throttle.Groups(deferred) {
 		r.OnResult(fmt.Sprintf("broker %d is down, so its throttle or cordon cannot be removed; once the broker is back online, run "+hint.DirectRepair, group[0].Broker))
 	}
 	left, err := throttle.Remove(ctx, r.Session, reachable)
 	return errors.Join(err, r.Log.hold(all, append(left, deferred...)))
+}
+
+// isMember reports whether a broker that is down still belongs to the cluster. The inventory lacks one that an unfinished update has added.
+func (r Run) isMember(v cluster.View, id int32) bool {
+	return slices.Contains(slices.Collect(maps.Values(r.Session.Cluster.Kafka.Brokers)), id) ||
+		slices.ContainsFunc(v.Partitions, func(p cluster.Partition) bool { return slices.Contains(p.Replicas, id) })
 }
