@@ -46,7 +46,7 @@ func (c Check) refusal(ctx context.Context, lost []loss) error {
 	if !first.onlyReplica {
 		var unreachable []int32
 		held, unreachable = c.describeReplicas(ctx, lost[:min(phrase.ListLimit, len(lost))])
-		start = c.startFirst(unreachable)
+		start = c.startFirst(ctx, unreachable)
 	}
 	var names []string
 	for _, l := range lost {
@@ -64,15 +64,24 @@ func (c Check) refusal(ctx context.Context, lost []loss) error {
 	return fmt.Errorf("broker %d would start on %s without its data, and %s %s; %s", first.broker, first.start.Machine, why, text, start+c.remedy(lost))
 }
 
-// startFirst returns a hint to start the declared brokers that did not report their replicas.
-func (c Check) startFirst(unreachable []int32) string {
+// startFirst returns a hint to start the declared brokers that did not report their replicas, unless they are known to have none.
+func (c Check) startFirst(ctx context.Context, unreachable []int32) string {
 	text := ""
 	for _, id := range unreachable {
-		if machine, declared := c.machineOf(id); declared {
+		if machine, declared := c.machineOf(id); declared && !c.knownEmpty(ctx, machine) {
 			text += fmt.Sprintf("first start broker %d, which may have more records, with `ops exec%s --machine %s --root -- systemctl start %s`; then ", id, c.Option(), machine, kafka.Unit)
 		}
 	}
 	return text
+}
+
+func (c Check) knownEmpty(ctx context.Context, machine string) bool {
+	disk := c.Disks[machine]
+	if disk.Machine == nil {
+		return false
+	}
+	empty, err := disk.Empty(ctx)
+	return err == nil && len(empty) == len(disk.Dirs())
 }
 
 // machineOf returns the machine of a declared broker.
