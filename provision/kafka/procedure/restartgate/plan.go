@@ -21,9 +21,10 @@ func (r Roll) FinalSteps(ctx context.Context, restarts []machine.Plan) (map[stri
 		renewed, _ := restartedNodes(restarts, func(file string) bool { return file == r.Renewals[r.Brokers[name]].File })
 		return slices.Contains(renewed, name)
 	})
+	reloaded := map[string]map[string]string{}
 	for i, files := range parallel.Map(names, func(name string) map[string]string { return r.staleKeyStores(ctx, r.Brokers[name]) }) {
 		if len(files) > 0 {
-			all[names[i]] = SettingSteps(files)
+			all[names[i]], reloaded[names[i]] = SettingSteps(files), files
 		}
 	}
 	listeners, others := r.listenerOverrides(ctx)
@@ -42,6 +43,7 @@ func (r Roll) FinalSteps(ctx context.Context, restarts []machine.Plan) (map[stri
 	}
 	obsolete, err := others.StaleOverrides(ctx)
 	for name, settings := range r.firstDeletions(ctx, obsolete) {
+		settings = slices.DeleteFunc(settings, func(key string) bool { return reloaded[name][key] != "" }) // a reload leaves no dynamic value
 		all[name] = append(all[name], WithdrawalSteps(settings)...)
 	}
 	if err != nil {
