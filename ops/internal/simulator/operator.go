@@ -212,6 +212,9 @@ var unreachable = regexp.MustCompile(`machine m([0-9]+) \([^)]*\)(?:: unreachabl
 // ops status suggests for every unfinished update.
 func (s *session) nextCommands() []string {
 	if s.followRecoveryHint() {
+		if strings.Contains(s.last.message, "`ops topic elect --unclean") { // the message asks for that before the retry
+			return []string{"wait elect", "recover"}
+		}
 		return []string{"recover"}
 	}
 	for _, match := range unreachable.FindAllStringSubmatch(s.last.message+s.last.warnings, -1) {

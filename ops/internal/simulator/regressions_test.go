@@ -11,6 +11,9 @@ import (
 
 // regressions holds a short scenario for each fault that the simulator has found, by the behavior that it requires.
 var regressions = map[string]string{
+	"a new broker's throttles stay on record while it is down":             "plain:1 add rebalance@32 stop-all wipe:m5 repair",
+	"a recovery does not advise starting an empty broker":                  "four:1 empty-quorum:m1 recover@14 stop-all recover fails=elect_--unclean omits=first_start_broker repair",
+	"an interrupted reload runs the previewed steps":                       "secured:1 renew@4 renew",
 	"a loss between two voters leads to a quorum recovery":                 "plain:1 colocated up@37 lose:m2 repair",
 	"a role change is not recorded while a machine is lost":                "plain:1 colocated up@22 lose:m2 repair",
 	"a rebuilt broker can reach those that wait for the quorum":            "aged:0 stop-all replace:m6 security up@2 wipe:m1 repair",
