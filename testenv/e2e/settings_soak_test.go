@@ -24,8 +24,9 @@ func TestSettings_ChangedAndRevertedWithoutLoss_Soak(t *testing.T) {
 	l := startLoad(t, "all-keys", brokers)
 	changes := changedAs(stack.Rolls)
 	maps.Copy(changes, changedAs(stack.Live))
-	delete(changes, "Kafka.dataDir")  // covered by the test for losing the only replica
-	delete(changes, "Kafka.dataDirs") // covered by the test for data on a removed disk
+	delete(changes, "Kafka.dataDir")          // covered by the test for losing the only replica
+	delete(changes, "Kafka.dataDirs")         // covered by the test for data on a removed disk
+	delete(changes, "Kafka.startWaitSeconds") // invalid together with plain
 	changes["Kafka.overrides"] = "[{machines: [weir-2], heap: 420m, config: {queued.max.requests: 300}}]"
 	for _, config := range []string{stacktest.Change(t, stackConfig, changes), stackConfig} {
 		before := serverPIDs(t)
@@ -36,10 +37,17 @@ func TestSettings_ChangedAndRevertedWithoutLoss_Soak(t *testing.T) {
 		for i, pids := range serverPIDs(t) {
 			for j, pid := range pids {
 				if pid == before[i][j] {
-					t.Errorf("server %d of weir-%d was not restarted", i, j+1)
+					t.Errorf("server %d of weir-%d: got the same PID %s, want a restart", i, j+1, pid)
 				}
 			}
 		}
+	}
+	want := serverPIDs(t)
+	p.setFile(t, stacktest.Change(t, stackConfig, map[string]string{"Kafka.startWaitSeconds": "600"}))
+	p.mustOps(t, 0, "up", "--stack", stackName, "--no-verify")
+	wantAll(t, inside(t, "weir-1", "systemctl", "show", "--property=ExecStart", "weir-kafka.service"), "wait=600")
+	if got := serverPIDs(t); got != want {
+		t.Errorf("after changing startWaitSeconds: got the PIDs %v, want %v", got, want)
 	}
 	l.finish(t)
 }
