@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -121,17 +122,31 @@ func TestSettings_DeadAdvertisedAddress_Soak(t *testing.T) {
 	wantAll(t, ops(1, "config set broker 2 --yes advertised.listeners="+dead), "newly advertised address", "were restored")
 	ops(0, "verify --exit-when-healthy --interval 1s --timeout 3m")
 
-	const unset = "config set broker 2 --unset advertised.listeners"
-	for _, fix := range []string{"up --no-verify", unset} {
-		on(t, machine("weir-3"), "/opt/weir/kafka/current/bin/kafka-configs.sh --bootstrap-server "+brokers[2]+" --alter --broker 2 --add-config advertised.listeners="+dead)
-		eventually(t, "the address is advertised", func() bool {
-			registered, _, _ := admin(t).DescribeCluster()
-			return slices.ContainsFunc(registered, func(b *sarama.Broker) bool { return b.Addr() == host+":9099" })
-		})
-		wantAll(t, ops(10, "doctor"), "the dynamic setting advertised.listeners overrides server.properties", "--unset advertised.listeners")
-		ops(0, fix+" --yes")
-		ops(0, "verify --exit-when-healthy --interval 1s --timeout 3m")
+	for _, afterController := range []int{1, 0} { // the controller cannot even send itself the new metadata
+		for _, fix := range []string{"up --no-verify", "config set broker ID --unset advertised.listeners"} {
+			_, controller, err := admin(t).DescribeCluster()
+			check(t, err)
+			id := (int(controller) + afterController) % len(brokers)
+			advertiseDeadPort(t, id)
+			wantAll(t, ops(10, "doctor"), "the dynamic setting advertised.listeners overrides server.properties", "--unset advertised.listeners")
+			ops(0, strings.Replace(fix, "ID", fmt.Sprint(id), 1)+" --yes")
+			ops(0, "verify --exit-when-healthy --interval 1s --timeout 3m")
+		}
 	}
+}
+
+// advertiseDeadPort returns once another broker has the new address. An admin client would ask the controller, which may be unreachable.
+func advertiseDeadPort(t *testing.T, id int) {
+	t.Helper()
+	dead := strings.Replace(brokers[id], ":9092", ":9099", 1)
+	on(t, machine("weir-1"), fmt.Sprintf("/opt/weir/kafka/current/bin/kafka-configs.sh --bootstrap-server %s --alter --broker %d --add-config advertised.listeners=PLAINTEXT://%s", brokers[id], id, dead))
+	other := sarama.NewBroker(brokers[(id+1)%len(brokers)])
+	check(t, other.Open(loadConfig()))
+	defer other.Close()
+	eventually(t, "the address is advertised", func() bool {
+		m, err := other.GetMetadata(&sarama.MetadataRequest{Version: 1})
+		return err == nil && slices.ContainsFunc(m.Brokers, func(b *sarama.Broker) bool { return b.Addr() == dead })
+	})
 }
 
 // stopAll stops all brokers and then ZooKeeper.
