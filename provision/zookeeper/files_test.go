@@ -20,7 +20,7 @@ type localShell struct{ dir string }
 func (localShell) Machine() string { return "local" }
 
 func (l localShell) Run(ctx context.Context, s remote.Script) (remote.Result, error) {
-	properties := fmt.Sprintf("User=%d\nMainPID=1\nActiveState=active\nExecStart={ path=%s/bin/start ; }", os.Getuid(), l.dir)
+	properties := fmt.Sprintf("User=%d\nMainPID=1\nActiveState=active\nExecStart={ path=%s/bin/start ; argv[]=start %[2]s/zookeeper.properties ; pid=1 }", os.Getuid(), l.dir)
 	out, err := exec.CommandContext(ctx, "sh", "-c", "systemctl() { echo "+remote.Quote(properties)+"; }\n"+s.Text).Output()
 	return remote.Result{Stdout: out}, err
 }
@@ -95,6 +95,19 @@ func TestFiles_RealShell(t *testing.T) {
 				t.Errorf("got %q, %v; want %q", got, err, c.want)
 			}
 		})
+	}
+}
+
+// A plain member does not report its directories.
+func TestFiles_ReadsCurrentDirectoryBeforeMove(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.WriteFile(dir+"/zookeeper.properties", []byte("dataDir="+dir+"/\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	e := Ensemble{Runner: func(string) remote.Runner { return localShell{dir} }}
+	e.Spec.Layout.DataDir, e.Spec.Layout.ConfigDir = dir+"/new", dir+"/new"
+	if got, err := e.readFiles(t.Context(), ProbeResult{}); got.snapshotDir != dir+version2 || err != nil {
+		t.Errorf("got the directory %q, %v; want %q", got.snapshotDir, err, dir+version2)
 	}
 }
 
