@@ -28,6 +28,7 @@ func TestSettings_ChangedAndRevertedWithoutLoss_Soak(t *testing.T) {
 	delete(changes, "Kafka.dataDir")          // covered by the test for losing the only replica
 	delete(changes, "Kafka.dataDirs")         // covered by the test for data on a removed disk
 	delete(changes, "Kafka.startWaitSeconds") // invalid together with plain
+	changes["Kafka.beforeRestart"], changes["Kafka.afterRestart"], changes["Kafka.minHealthySeconds"] = "echo before", "echo after", "2"
 	changes["Kafka.overrides"] = "[{machines: [weir-2], heap: 420m, config: {queued.max.requests: 300}}]"
 	for _, config := range []string{stacktest.Change(t, stackConfig, changes), stackConfig} {
 		before := serverPIDs(t)
