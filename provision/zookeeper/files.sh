@@ -1,12 +1,8 @@
 # Prints the files that the member loads at its next start, as "archive" and a gzipped tar file in base64. The lines before it name
 # the directories, the incomplete snapshots, and the damage that the archive cannot show. $snapshots and $logs are the directories
 # of the running process, if they are known. It needs the functions of the unit's files.sh.
-: "${config?}" "${data:?}" "${snapshots?}" "${logs?}" "${pid?}" "${user?}" "${fragment?}" "${program?}" "${exec_start?}"
+: "${config?}" "${data:?}" "${snapshots?}" "${logs?}" "${pid?}" "${user?}" "${fragment?}" "${program?}"
 if [ -z "$fragment" ] && [ "$pid" = 0 ]; then exit 0; fi # not installed, or not adopted yet
-# An update that moves the configuration has not written $config yet.
-command=${exec_start#*' ; argv[]='}
-command=${command%% ; *}
-case $command in *' /'*.properties) config=/${command##*' /'} ;; esac
 setting() { sed -n "s|^$1=\(/.*[^/]\)/*\$|\1/version-2|p" -- "$config" 2>/dev/null | tail -n 1; }
 : "${snapshots:=$(setting dataDir)}" "${snapshots:=$data/version-2}" "${logs:=$(setting dataLogDir)}" "${logs:=$snapshots}"
 cd /

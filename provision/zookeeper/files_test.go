@@ -20,7 +20,7 @@ type localShell struct{ dir string }
 func (localShell) Machine() string { return "local" }
 
 func (l localShell) Run(ctx context.Context, s remote.Script) (remote.Result, error) {
-	properties := fmt.Sprintf("User=%d\nMainPID=1\nActiveState=active\nExecStart={ path=%s/bin/start ; argv[]=start %[2]s/zookeeper.properties ; pid=1 }", os.Getuid(), l.dir)
+	properties := fmt.Sprintf("User=%d\nMainPID=1\nActiveState=active\nExecStart={ path=%s/bin/start ; argv[]=zookeeper-server-start.sh %[2]s/zookeeper.properties ; pid=1 }", os.Getuid(), l.dir)
 	out, err := exec.CommandContext(ctx, "sh", "-c", "systemctl() { echo "+remote.Quote(properties)+"; }\n"+s.Text).Output()
 	return remote.Result{Stdout: out}, err
 }

@@ -24,6 +24,8 @@ uid=$(id -u -- "${user:-root}") && gid=$(id -g -- "${user:-root}") && own_uid=$(
 # shellcheck disable=SC2034 # for the rest of the script
 if [ "$active" != active ]; then pid=0; fi
 case $exec_start in '{ path='*) program=${exec_start#*=}; program=${program%% *} ;; *) program= ;; esac
+# The server's command names the properties in use. An update that moves them has not written the declared file yet.
+case $exec_start in *'-server-start.sh /'*) config=/${exec_start#*'-server-start.sh /'}; config=${config%% *} ;; esac
 printf 'user\t%s\n' "${user:-root}"
 
 as_user() { if [ "$own_uid" = "$uid" ]; then "$@"; else setpriv --reuid="$uid" --regid="$gid" --init-groups -- "$@"; fi; }

@@ -1,12 +1,11 @@
 # Prints "KIND DIRECTORY PATH PROBLEM", separated by tabs, for each damaged file of the node in $unit, whose log directories are "$@".
 # It also prints "node ID PID KRAFT", "skipped TEXT", "nojournal" if journalctl has failed, and "end" if every part has completed.
-# If $1 is empty, the properties and the directories are the unit's own.
+# If $1 is empty, the directories are the unit's own.
 # $logs is a pattern for the names of the logs to inspect. The node's other files are inspected only if it is "*".
 # It needs the functions of the unit's files.sh.
 : "${pid?}" "${uid:?}" "${config?}" "${logs:?}"
 setting() { sed -n "/^$1=/ { s///; h; }; \$ { x; /./p; }" -- "$config" 2>/dev/null; }
 if [ -z "$1" ]; then
-  config=$(printf '%s\n' "${exec_start?}" | sed -n 's|.*kafka-server-start\.sh \(/[^ ]*\) .*|\1|p')
   if [ "$pid" = 0 ]; then echo end; exit 0; fi
   # shellcheck disable=SC2046 # weir's directories have no spaces
   set -- $(setting 'log\.dirs' | tr , ' ')
