@@ -14,7 +14,7 @@ cd /
 ' | while IFS= read -r dir && read -r offsets; do
   if [ ! -e "$dir" ]; then (cd "${dir%/*}/" && as_user mkdir -m 750 -- "${dir##*/}"); fi
   if [ -z "$offsets" ] || [ ! -d "$dir" ]; then continue; fi
-  # An existing directory also lacks the indexes if it was emptied, or if an earlier run was interrupted.
+  # The indexes are also missing if the directory was emptied, or if an earlier run was interrupted.
   # shellcheck disable=SC2016,SC2086 # a script, and a list of numbers
   (cd "$dir" && as_user sh -ec 'for offset do
     if [ ! -w . ] || [ -e "$offset.log" ] || [ -s "$offset.timeindex" ]; then continue; fi

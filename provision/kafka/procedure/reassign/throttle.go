@@ -127,7 +127,7 @@ func (r Run) release(ctx context.Context, all []Throttle) error {
 	return errors.Join(err, r.Log.hold(all, append(left, deferred...)))
 }
 
-// isMember reports whether a broker that is down still belongs to the cluster. The inventory lacks one that an unfinished update has added.
+// isMember reports whether a broker that is down still belongs to the cluster. A broker added by an unfinished update is not in the inventory.
 func (r Run) isMember(v cluster.View, id int32) bool {
 	return slices.Contains(slices.Collect(maps.Values(r.Session.Cluster.Kafka.Brokers)), id) ||
 		slices.ContainsFunc(v.Partitions, func(p cluster.Partition) bool { return slices.Contains(p.Replicas, id) })

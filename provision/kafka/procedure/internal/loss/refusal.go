@@ -64,7 +64,7 @@ func (c Check) refusal(ctx context.Context, lost []loss) error {
 	return fmt.Errorf("broker %d would start on %s without its data, and %s %s; %s", first.broker, first.start.Machine, why, text, start+c.remedy(lost))
 }
 
-// startFirst returns a hint to start the declared brokers that did not report their replicas, unless they are known to have none.
+// startFirst returns a hint to start the declared brokers that did not report their replicas, unless their disks have no replicas.
 func (c Check) startFirst(ctx context.Context, unreachable []int32) string {
 	text := ""
 	for _, id := range unreachable {
@@ -80,8 +80,9 @@ func (c Check) knownEmpty(ctx context.Context, machine string) bool {
 	if disk.Machine == nil {
 		return false
 	}
-	empty, err := disk.Empty(ctx)
-	return err == nil && len(empty) == len(disk.Dirs())
+	held, err := disk.Partitions(ctx)
+	delete(held.Kept, "__cluster_metadata-0")
+	return err == nil && len(held.Kept)+len(held.OnRemovedDisks) == 0
 }
 
 // machineOf returns the machine of a declared broker.

@@ -1,7 +1,10 @@
 package loss
 
 import (
+	"context"
 	"errors"
+	"os"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +16,7 @@ import (
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/data/storage"
 	"weir/provision/kafka/kafkatest"
+	"weir/provision/remote"
 )
 
 var roll = Check{Brokers: map[string]int32{"m1": 1, "m2": 2, "m3": 3}}
@@ -148,6 +152,30 @@ func TestRefuse_IncludesRemedy(t *testing.T) {
 		}
 		if got := r.refuse(t.Context(), []loss{c.loss}); !strings.Contains(got.Error(), c.want) {
 			t.Errorf("%s: got %q, want %q in it", c.name, got, c.want)
+		}
+	}
+}
+
+type localShell struct{}
+
+func (localShell) Machine() string { return "m1" }
+
+func (localShell) Run(ctx context.Context, s remote.Script) (remote.Result, error) {
+	out, err := exec.CommandContext(ctx, "sh", "-c", s.Text).Output()
+	return remote.Result{Stdout: out}, err
+}
+
+// Neither disk has a high watermark checkpoint.
+func TestStartFirst_NamesOnlyBrokersWithReplicas(t *testing.T) {
+	for log, want := range map[string]bool{"orders-0": true, "__cluster_metadata-0": false} {
+		dir, c := t.TempDir(), roll
+		config := dir + "/server.properties"
+		if err := errors.Join(os.Mkdir(dir+"/"+log, 0o700), os.WriteFile(config, []byte("log.dirs="+dir+"\n"), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		c.Disks = map[string]storage.Disk{"m1": storage.BrokerDisk(localShell{}, config, []string{dir})}
+		if got := c.startFirst(t.Context(), []int32{1}); (got != "") != want {
+			t.Errorf("%s: got %q, want a hint: %t", log, got, want)
 		}
 	}
 }
