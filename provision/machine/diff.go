@@ -158,6 +158,8 @@ func (d *differ) claim() {
 		step.Action = Change
 		if d.old.hasOtherName(d.want.Machine) {
 			step.Detail = "machine renamed from " + reply.Clip(d.old.Machine)
+		} else if len(step.mounts) > 0 {
+			step.Detail = describeRecording(step.mounts)
 		}
 		d.add(step)
 	case len(step.mounts) > 0:

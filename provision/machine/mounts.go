@@ -70,7 +70,7 @@ func (o Observed) UnrecordedMounts() []mount.Directory {
 	return slices.DeleteFunc(slices.Clone(o.Mounts), func(d mount.Directory) bool { return !d.Unrecorded() })
 }
 
-// describeRecording returns the detail of a step that only records mounts.
+// describeRecording returns the detail of a step that records mounts.
 func describeRecording(dirs []mount.Directory) string {
 	var places []string
 	for _, d := range dirs {

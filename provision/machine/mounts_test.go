@@ -31,6 +31,14 @@ func TestMounts_AreRecordedWithoutDrift(t *testing.T) {
 	}
 }
 
+func TestMounts_AreShownWhenManifestAlsoChanges(t *testing.T) {
+	state, is := withDataDir(mount.Directory{Mount: "/data"})
+	state.Directories = append(state.Directories, Directory{Path: "/etc/new", Owner: "root", Group: "root", Mode: 0o755})
+	if got, want := Diff("m", state, is).Steps[0].Detail, "record that /data/kafka is on /data"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestMounts_MisplacedDirectoryIsRefusedAndIsDrift(t *testing.T) {
 	want, is := withDataDir(mount.Directory{Mount: "/", Recorded: "/data"})
 	const problem = "/data is not mounted, so /data/kafka is on /"
