@@ -70,6 +70,9 @@ func (s Status) FullDiskHint(machine string, d Disk) string {
 	switch serves := s.CanShrinkTopics() && !s.hasOfflinePartitions(); {
 	case d.HasReplicas() && serves:
 		return "enlarge the disk, or reduce a topic's retention and run `ops disk free " + machine + "`; see docs/data.md#a-full-disk"
+	case d.HasReplicas() && s.CanShrinkTopics():
+		return "enlarge the disk, or reduce a topic's retention and run `ops disk free " + machine + "`; " +
+			"if the large topics are offline, run `ops disk free`; see docs/data.md#a-full-disk"
 	case freeable && !serves:
 		return "enlarge the disk, or run `ops disk free`, which lists the largest topics; see docs/data.md#all-disks-are-full"
 	}

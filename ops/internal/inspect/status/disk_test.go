@@ -60,5 +60,9 @@ func TestCanShrinkTopics(t *testing.T) {
 		if next := s.FullDiskHint("b", s.Machines[1].Disks[0]); strings.Contains(next, "`ops disk free b`") != c.want || strings.Contains(next, "`ops disk free`") == c.want {
 			t.Errorf("%s: got the hint %q", name, next)
 		}
+		s.Topics = []Topic{{Name: "single", Leaderless: 1}}
+		if next := s.FullDiskHint("b", s.Machines[1].Disks[0]); strings.Contains(next, "`ops disk free b`") != c.want || !strings.Contains(next, "`ops disk free`") {
+			t.Errorf("%s, with an offline topic: got %q, want the command for all disks, and for one machine: %t", name, next, c.want)
+		}
 	}
 }
