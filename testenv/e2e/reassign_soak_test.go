@@ -396,11 +396,17 @@ func (c reassignCluster) cancelsMovesToDeadBroker(t *testing.T) {
 	move.until(t, "the move has started", reassigning(admin, "big"))
 	on(t, machine, "systemctl kill --signal=KILL weir-kafka.service; systemctl stop weir-kafka.service")
 	defer func() {
+		if t.Failed() {
+			t.Log(on(t, machine, "journalctl --output=cat --unit weir-kafka.service | grep -v -e ' INFO ' -e ' = ' | tail -n 60"))
+		}
+	}()
+	defer func() {
 		on(t, machine, "systemctl start weir-kafka.service")
 		eventually(t, "broker 4 is back", func() bool { live, _, _ := admin.DescribeCluster(); return len(live) == 4 })
 		wantAll(t, c.run(t, 0, "topic reassign --remove-throttles"), "no throttles remain")
 	}()
 	wantAll(t, move.wait(t, 1), "broker 4 is down: cancelled the move of big-0")
+	admin = c.admin(t) // KRaft names a random broker as the controller, and sarama keeps that connection
 	wantNoReplicaOn(t, admin, 4, "big")
 
 	if err := admin.AlterPartitionReassignments("big", [][]int32{{1, 4}}); err != nil {
