@@ -22,6 +22,7 @@ type fakeBroker struct {
 	log           [][]byte // single-record batches, indexed by offset
 	start         int64
 	produceErr    error // the error returned to produce requests; nil accepts them
+	uncommitted   int64 // the number of records above the high watermark
 	dropResponses int   // the number of produce responses to drop
 	sessions      []net.Conn
 }
@@ -146,11 +147,11 @@ func (k *fakeBroker) produce(r *kmsg.ProduceRequest) kmsg.Response {
 func (k *fakeBroker) fetch(r *kmsg.FetchRequest) kmsg.Response {
 	resp := r.ResponseKind().(*kmsg.FetchResponse)
 	from := r.Topics[0].Partitions[0].FetchOffset
-	partition := kmsg.FetchResponseTopicPartition{LogStartOffset: k.start, HighWatermark: int64(len(k.log))}
+	partition := kmsg.FetchResponseTopicPartition{LogStartOffset: k.start, HighWatermark: int64(len(k.log)) - k.uncommitted, RecordBatches: []byte{}}
 	if from < k.start || from > int64(len(k.log)) {
 		partition.ErrorCode = int16(sarama.ErrOffsetOutOfRange)
 	} else {
-		for _, batch := range k.log[from:min(from+7, int64(len(k.log)))] { // return at most 7 records, to force several fetches
+		for _, batch := range k.log[from:max(from, min(from+7, partition.HighWatermark))] { // return at most 7 records, to force several fetches
 			partition.RecordBatches = append(partition.RecordBatches, batch...)
 		}
 	}

@@ -31,7 +31,8 @@ const (
 	responseTimeout = 5 * time.Second
 	// ackTimeout is how long one health gate check waits for a new record. The gate retries afterward.
 	ackTimeout = 5 * time.Second
-	// beginTimeout and endTimeout limit how long the probe can delay the start and the end of a change.
+	// beginTimeout limits how long the probe can delay the start of a change. endTimeout limits the final read, and
+	// separately the topic's deletion, because an unavailable partition uses up the time for reading.
 	beginTimeout = 20 * time.Second
 	endTimeout   = 30 * time.Second
 	// baselineRecords is the number of records that measure the latency before the change. With fewer than 100, the 99th
@@ -197,12 +198,12 @@ func (p *Probe) End(ctx context.Context) (*receipt.Receipt, error) {
 	if p.client == nil {
 		return nil, nil
 	}
-	ctx, cancel := timeout.LimitTo(ctx, endTimeout, "canary records could not be read within")
-	defer cancel()
 	r, err := p.finish(ctx)
 	if err != nil { // keep the topic for investigation
 		return r, err
 	}
+	ctx, cancel := timeout.Limit(ctx, endTimeout)
+	defer cancel()
 	if err := p.remove(ctx, p.topic); err != nil && p.Warn != nil {
 		p.Warn(fmt.Sprintf("cannot delete canary topic %s, so it remains until the next change: %v", p.topic, err))
 	}
@@ -212,6 +213,8 @@ func (p *Probe) End(ctx context.Context) (*receipt.Receipt, error) {
 
 // finish stops producing and rereads all records.
 func (p *Probe) finish(ctx context.Context) (*receipt.Receipt, error) {
+	ctx, cancel := timeout.LimitTo(ctx, endTimeout, "canary records could not be read within")
+	defer cancel()
 	p.stop()
 	p.ended.Wait()
 	err := parallel.Each(p.lanes, func(l *lane) error {

@@ -3,6 +3,7 @@ package probe
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -12,6 +13,7 @@ import (
 	"github.com/cenkalti/backoff/v5"
 
 	"weir/provision/fleet/rollout"
+	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 )
 
@@ -68,6 +70,44 @@ func TestHolds_DetectsLostRecords(t *testing.T) {
 			})
 		})
 	}
+}
+
+// deletions is a registry that records the deleted topics.
+type deletions struct {
+	cluster.Registry
+	topics []string
+}
+
+func (*deletions) ChangesTopics() bool { return true }
+
+func (*deletions) View(context.Context) (cluster.View, error) { return cluster.View{}, nil }
+
+func (d *deletions) Delete(ctx context.Context, topic string) error {
+	synctest.Wait() // a deadline that is due now takes effect
+	if ctx.Err() == nil {
+		d.topics = append(d.topics, topic)
+	}
+	return ctx.Err()
+}
+
+func TestEnd_DeletesTopicAfterReadTimesOut(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k, deleted := startFakeBroker(t), &deletions{}
+		p := watch(t, k)
+		var err error
+		if p.Admin, err = cluster.NewAdmin(nil, kafka.Version{}, k.listener, deleted); err != nil {
+			t.Fatal(err)
+		}
+		k.mu.Lock()
+		k.uncommitted = 5
+		k.mu.Unlock()
+		if r, err := p.End(t.Context()); err != nil || r.Unread == "" {
+			t.Errorf("got %+v, %v, want a receipt with unread records", r, err)
+		}
+		if !slices.Equal(deleted.topics, []string{p.topic}) {
+			t.Errorf("got the deleted topics %q, want %s", deleted.topics, p.topic)
+		}
+	})
 }
 
 func TestProbe_SeparatesLatencyBeforeAndDuringChange(t *testing.T) {
