@@ -40,7 +40,7 @@ type Machines struct {
 
 	once sync.Once
 	// beforeCreation has the leftovers from before the client's first topic creation. Reading them for each of a stack's topics
-	// would take too long, and the client leaves none when it deletes a topic.
+	// would take too long, and the client leaves none that can expire records when it deletes a topic.
 	beforeCreation []leftover.Setting
 	// hasLog is true if a machine had a metadata log at that time.
 	hasLog bool

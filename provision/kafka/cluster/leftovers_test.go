@@ -16,7 +16,7 @@ func describedTopic(entries ...*sarama.ConfigEntry) sarama.MockResponse {
 	return sarama.NewMockWrapper(&sarama.DescribeConfigsResponse{Version: 2, Resources: []*sarama.ResourceResponse{{Type: sarama.TopicResource, Name: "t", Configs: entries}}})
 }
 
-// mockTopicAdmin returns a client for a broker that accepts all changes of settings.
+// mockTopicAdmin returns a client for a broker that accepts all changes of settings. It has the only replica of topic t.
 func mockTopicAdmin(t *testing.T, mode kafka.Mode, described, deleted sarama.MockResponse) (*Admin, *sarama.MockBroker) {
 	b := sarama.NewMockBroker(t, 1)
 	t.Cleanup(b.Close)
@@ -24,7 +24,7 @@ func mockTopicAdmin(t *testing.T, mode kafka.Mode, described, deleted sarama.Moc
 		"ApiVersionsRequest": sarama.NewMockApiVersionsResponse(t).SetApiKeys([]sarama.ApiVersionsResponseKey{
 			{ApiKey: 3, MaxVersion: 7}, {ApiKey: 20, MaxVersion: 3}, {ApiKey: 32, MaxVersion: 2}, {ApiKey: 44, MaxVersion: 0},
 		}),
-		"MetadataRequest":                sarama.NewMockMetadataResponse(t).SetBroker(b.Addr(), 1).SetController(1),
+		"MetadataRequest":                sarama.NewMockMetadataResponse(t).SetBroker(b.Addr(), 1).SetController(1).SetLeader("t", 0, 1),
 		"IncrementalAlterConfigsRequest": sarama.NewMockIncrementalAlterConfigsResponse(t),
 		"DescribeConfigsRequest":         described, "DeleteTopicsRequest": deleted,
 	})
@@ -79,6 +79,21 @@ func TestDelete_UnsetsAndRestoresSettings(t *testing.T) {
 				t.Errorf("got the changes %q, want %q", got, c.want)
 			}
 		})
+	}
+}
+
+func TestDelete_KeepsMinISROfTopicBelowIt(t *testing.T) {
+	for minISR, want := range map[string][]string{"1": {"delete", kafka.MinISRKey, "retention.ms"}, "2": {"delete", "retention.ms"}} {
+		admin, b := mockTopicAdmin(t, kafka.KRaft, describedTopic(
+			&sarama.ConfigEntry{Name: "retention.ms", Value: "-1", Source: sarama.SourceTopic},
+			&sarama.ConfigEntry{Name: kafka.MinISRKey, Value: minISR, Source: sarama.SourceTopic},
+		), sarama.NewMockWrapper(&sarama.DeleteTopicsResponse{Version: 3, TopicErrorCodes: map[string]sarama.KError{
+			illegalTopic: sarama.ErrUnknownTopicOrPartition, "t": sarama.ErrNoError,
+		}}))
+		err := admin.Delete(t.Context(), "t")
+		if got := slices.Sorted(slices.Values(topicChanges(b))); err != nil || !slices.Equal(got, want) {
+			t.Errorf("min.insync.replicas=%s: got the changes %q, %v, want %q", minISR, got, err, want)
+		}
 	}
 }
 

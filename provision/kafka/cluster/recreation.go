@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/IBM/sarama"
 
+	"weir/provision/kafka"
 	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/internal/leftover"
 	"weir/provision/message/hint"
@@ -106,5 +108,17 @@ func (a *Admin) removableSettings(ctx context.Context, topic string) map[string]
 		}
 		return config, nil
 	})
+	if minISR, err := strconv.Atoi(config[kafka.MinISRKey]); err == nil && a.mayHaveELR(ctx, topic, minISR) {
+		delete(config, kafka.MinISRKey)
+	}
 	return config
+}
+
+// mayHaveELR reports whether a topic can have eligible leader replicas, in which case it must keep its min.insync.replicas until it is
+// deleted. A change clears the ELR, but not the controller's index of it (ReplicationControlManager.removeTopicElrs in Kafka 4.4.0).
+// Once the topic is gone, the controller resigns whenever such a broker tries to register after an unclean shutdown.
+func (a *Admin) mayHaveELR(ctx context.Context, topic string, minISR int) bool {
+	v, err := a.TopicView(ctx, topic)
+	// The configured value also covers a partition with fewer replicas; see Partition.StaleELR.
+	return err != nil || slices.ContainsFunc(v.Partitions, func(p Partition) bool { return len(p.ISR) < minISR })
 }
