@@ -102,6 +102,30 @@ func removals(leaving map[string]DepartingMachine, reachable map[string]Target, 
 	return nil
 }
 
+// uninstallReplaced uninstalls the replaced machines whose servers are down, unless the step handles them itself. The step may
+// start their successors, and a reboot would then start a second server with the same ID. Only the last step deletes their data.
+func (f *Fleet) uninstallReplaced(ctx context.Context, s Step, reachable map[string]Target, change Change) error {
+	return f.each(reachable, func(name string, t Target) error {
+		if _, changed := s.States[name]; changed || slices.Contains(s.Leaving, name) || !change.Leaving[name].Replaced {
+			return nil
+		}
+		is, err := f.observe(ctx, t)
+		if err != nil {
+			return err
+		}
+		const deleteData = false
+		plan, err := machine.Removal(name, change.Leaving[name].State, is, deleteData)
+		stopsServer := func(step machine.Step) bool {
+			auxiliary := slices.Contains(t.State.AuxiliaryUnits, step.Target)
+			return step.Action == machine.Stop && !auxiliary && is.Services[step.Target].Running()
+		}
+		if err != nil || slices.ContainsFunc(plan.Steps, stopsServer) {
+			return err
+		}
+		return f.run(ctx, t, machine.Explain(plan, is), machine.Switch, change)
+	})
+}
+
 // mayLeave calls g.MayLeave unless g is nil.
 func mayLeave(ctx context.Context, g Guard, unreachable map[string]error, plans map[string]machine.Plan) error {
 	if g == nil {

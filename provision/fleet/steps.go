@@ -111,6 +111,9 @@ func (f *Fleet) advance(ctx context.Context, s Step, targets, reachable map[stri
 		}
 		return f.RestartLocked(ctx, hosts, Restart{Unit: s.Restart, Pending: s.On, Guard: s.Gates, Canary: change.Canary, Pacing: change.Pacing, Step: change.Step, Gate: change.Gate})
 	}
+	if err := f.uninstallReplaced(ctx, s, reachable, change); err != nil {
+		return err
+	}
 	now := map[string]Target{}
 	for name, state := range s.States {
 		if t, ok := all[name]; ok { // a leaving machine may be unreachable

@@ -83,6 +83,30 @@ func TestReplay_ReplacesEmptyMachineWithBothRoles_Soak(t *testing.T) {
 	c.wantRepaired(t)
 }
 
+// plain stop:m3 replace:m3 tls up@N repair, killed when the successor has been started
+func TestReplay_ReplacesStoppedBrokerDuringTLSSwitch_Soak(t *testing.T) {
+	const keys = newestKafka + ", deleteData: true, brokers: {node-1: 1, node-2: 2, node-3: 3}"
+	c := newReplay(t, 4, keys)
+	wantOnOldMachine := func(want string) {
+		t.Helper()
+		got := on(t, c.machine(3), "if systemctl is-enabled -q "+kafka.Unit+" 2>/dev/null; then echo unit; fi; if [ -d /var/lib/weir/kafka/kept-0 ]; then echo data; fi")
+		if got = strings.TrimSpace(got); got != want {
+			t.Errorf("got %q on the replaced machine, want %q", got, want)
+		}
+	}
+	on(t, c.machine(3), "systemctl stop "+kafka.Unit)
+	c.declare(t, 4, strings.Replace(keys, "node-3", "node-4", 1)+", tls: {}")
+	c.killWhen(t, func(ctx context.Context) bool {
+		_, err := c.machine(4).Exec(ctx, "systemctl", "is-active", kafka.Unit)
+		return err == nil
+	}, "up", "--yes", "--yes-delete-data")
+	wantOnOldMachine("data")
+	c.run(t, "up", "--yes", "--yes-delete-data", "--no-verify")
+	wantOnOldMachine("")
+	c.run(t, "roll", "--yes")
+	c.wantRepaired(t)
+}
+
 // plain empty:m3 colocated up@N wait repair, killed when the broker's disk has been formatted
 func TestReplay_RoleChangeWithReformattedVoter_Soak(t *testing.T) {
 	const combined = newestKafka + ", brokers: {node-1: 1, node-2: 2, node-3: 3}"

@@ -13,6 +13,7 @@ import (
 var regressions = map[string]string{
 	"a new broker's throttles stay on record while it is down":             "plain:1 add rebalance@32 stop-all wipe:m5 repair",
 	"a recovery does not advise starting an empty broker":                  "four:1 empty-quorum:m1 recover@14 stop-all recover fails=elect_--unclean omits=first_start_broker repair",
+	"a replaced broker that was stopped does not block a later repair":     "plain:10 stop:m1 replace:m1 security up@42 lose:m2 repair",
 	"an interrupted reload runs the previewed steps":                       "secured:1 renew@4 renew",
 	"a loss between two voters leads to a quorum recovery":                 "plain:1 colocated up@37 lose:m2 repair",
 	"a role change is not recorded while a machine is lost":                "plain:1 colocated up@22 lose:m2 repair",
@@ -272,12 +273,21 @@ func TestProvider_LowersTopicMinISRBeforeFirstRestart(t *testing.T) {
 
 // The diagnosis of a quorum relies on this order: while the old node is installed, its successor has never run.
 func TestReplacement_UninstallsOldNodeBeforeFormattingSuccessor(t *testing.T) {
-	s := newDiskScenario(t, "plain:1")
-	earlier := len(s.trace)
-	s.must("replace:m2 up succeeds")
-	before, _, formats := strings.Cut(strings.Join(s.trace[earlier:], "\n"), "format the data directories")
-	if !formats || !strings.Contains(before, "m2: rm /opt/weir/kafka/current") {
-		s.fatalf("m2 was still installed when its successor was formatted")
+	for name, c := range map[string]struct{ cluster, edits string }{
+		"running":                      {"plain:1", "replace:m2"},
+		"stopped, with authentication": {"plain:1", "stop:m2 replace:m2 security"},
+		"stopped, with a TLS switch":   {"plain:1", "stop:m2 replace:m2 tls"},
+		"stopped, with a role change":  {"plain:1", "stop:m2 replace:m2 dedicated"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newDiskScenario(t, c.cluster)
+			earlier := len(s.trace)
+			s.must(c.edits + " up succeeds")
+			before, _, formats := strings.Cut(strings.Join(s.trace[earlier:], "\n"), "format the data directories")
+			if uninstalled := strings.Contains(before, "m2: rm /opt/weir/kafka/current"); !formats || !uninstalled {
+				s.fatalf("got a formatted successor: %t, and m2 uninstalled before that: %t, want both", formats, uninstalled)
+			}
+		})
 	}
 }
 
