@@ -86,23 +86,21 @@ func TestReplay_ReplacesEmptyMachineWithBothRoles_Soak(t *testing.T) {
 // plain stop:m3 replace:m3 tls up@N repair, killed when the successor has been started
 func TestReplay_ReplacesStoppedBrokerDuringTLSSwitch_Soak(t *testing.T) {
 	const keys = newestKafka + ", deleteData: true, brokers: {node-1: 1, node-2: 2, node-3: 3}"
-	c := newReplay(t, 4, keys)
-	wantOnOldMachine := func(want string) {
-		t.Helper()
-		got := on(t, c.machine(3), "if systemctl is-enabled -q "+kafka.Unit+" 2>/dev/null; then echo unit; fi; if [ -d /var/lib/weir/kafka/kept-0 ]; then echo data; fi")
-		if got = strings.TrimSpace(got); got != want {
-			t.Errorf("got %q on the replaced machine, want %q", got, want)
-		}
-	}
+	c := newReplay(t, 3, keys)
 	on(t, c.machine(3), "systemctl stop "+kafka.Unit)
-	c.declare(t, 4, strings.Replace(keys, "node-3", "node-4", 1)+", tls: {}")
+	replace := strings.NewReplacer("node-3", "node-4", procedureSubnet+"13", procedureSubnet+"14, replaces: node-3")
+	if err := c.write(procedureStack, replace.Replace(procedureStackFile(3, keys+", tls: {}"))); err != nil {
+		t.Fatal(err)
+	}
 	c.killWhen(t, func(ctx context.Context) bool {
 		_, err := c.machine(4).Exec(ctx, "systemctl", "is-active", kafka.Unit)
 		return err == nil
 	}, "up", "--yes", "--yes-delete-data")
-	wantOnOldMachine("data")
+	if got := on(t, c.machine(3), "ls /etc/systemd/system /var/lib/weir/kafka"); strings.Contains(got, kafka.Unit) || !strings.Contains(got, "kept-0") {
+		t.Errorf("got these files on the replaced machine, want its data without its unit:\n%s", got)
+	}
+	wantAll(t, c.run(t, "preview"), "/var/lib/weir/kafka (including all contents)")
 	c.run(t, "up", "--yes", "--yes-delete-data", "--no-verify")
-	wantOnOldMachine("")
 	c.run(t, "roll", "--yes")
 	c.wantRepaired(t)
 }

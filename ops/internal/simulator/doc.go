@@ -87,8 +87,10 @@
 //   - A machine is lost while it has two of four voters, as one briefly does during the finalization of a migration. Kafka
 //     3.9 has no quorum recovery.
 //
-// A repair deliberately waits for no preferred election. The model recognizes only repairs that stop a broker, so the search can
-// report the restart of a broker whose co-located controller has lost its disk.
+// The search can report two behaviors that are deliberate:
+//
+//   - A repair waits for no preferred election, as when a broker restarts because its co-located controller has lost its disk.
+//   - A removed controller that only the workstation cannot reach keeps running outside the quorum. The update warns and succeeds.
 //
 // The seed of a random scenario chooses whether the provider runs as under ops or as under the Pulumi CLI. The resources Preflight and
 // Verification run in neither mode.
