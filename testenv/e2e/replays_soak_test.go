@@ -99,8 +99,8 @@ func TestReplay_ReplacesStoppedBrokerDuringTLSSwitch_Soak(t *testing.T) {
 	if got := on(t, c.machine(3), "ls /etc/systemd/system /var/lib/weir/kafka"); strings.Contains(got, kafka.Unit) || !strings.Contains(got, "kept-0") {
 		t.Errorf("got these files on the replaced machine, want its data without its unit:\n%s", got)
 	}
-	wantAll(t, c.run(t, "preview"), "/var/lib/weir/kafka (including all contents)")
 	c.run(t, "up", "--yes", "--yes-delete-data", "--no-verify")
+	wantAll(t, c.run(t, "runs", "show", "last"), "remove data /var/lib/weir/kafka")
 	c.run(t, "roll", "--yes")
 	c.wantRepaired(t)
 }
