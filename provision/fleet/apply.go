@@ -248,7 +248,7 @@ func (f *Fleet) switchOver(ctx context.Context, targets map[string]Target, plans
 	}
 	first, names := r, slices.Sorted(maps.Keys(targets))
 	for _, name := range names {
-		if plans[name].Interrupts() && change.Leaving[name].Replaced {
+		if change.Leaving[name].goesFirst(plans[name]) {
 			first.Running = append(first.Running, name)
 		}
 	}

@@ -21,6 +21,13 @@ type DepartingMachine struct {
 	DeleteData bool
 }
 
+// goesFirst reports whether the removal plan of a replaced machine must pass the gates, before any other machine changes.
+// That includes a plan that only deletes the data, because an earlier step has uninstalled the server.
+func (d DepartingMachine) goesFirst(p machine.Plan) bool {
+	deletesData := func(s machine.Step) bool { return s.Action == machine.Remove && s.Kind == "data" }
+	return d.Replaced && (p.Interrupts() || slices.ContainsFunc(p.Steps, deletesData))
+}
+
 // LeftBehindError reports that a leaving machine is unreachable, and lists what remains on it.
 type LeftBehindError struct {
 	Machine string

@@ -136,13 +136,13 @@ func (f *Fleet) Plan(ctx context.Context, targets map[string]Target, absent map[
 		all = append(all, MachinePlan{Plan: machine.Plan{Machine: name}, Unreachable: left(name, change.Leaving[name].State, why).Error()})
 	}
 	p := planOf(all)
-	p.Order.OneByOne = slices.DeleteFunc(p.Order.OneByOne, func(t rollout.Turn) bool {
-		replaced := change.Leaving[t.Machine].Replaced
-		if replaced {
-			p.Order.Replaced = append(p.Order.Replaced, t.Machine)
+	for _, m := range p.Machines {
+		if change.Leaving[m.Machine].goesFirst(m.Plan) {
+			p.Order.Replaced = append(p.Order.Replaced, m.Machine)
+			p.Order.AtOnce = slices.DeleteFunc(p.Order.AtOnce, func(name string) bool { return name == m.Machine })
+			p.Order.OneByOne = slices.DeleteFunc(p.Order.OneByOne, func(t rollout.Turn) bool { return t.Machine == m.Machine })
 		}
-		return replaced
-	})
+	}
 	return p, errors.Join(err, mayLeave(ctx, change.Guard, unreachable, plans))
 }
 
