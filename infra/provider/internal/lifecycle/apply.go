@@ -165,7 +165,7 @@ func (e *Env) dataNote(ts Targets, all []Component) string {
 			continue
 		}
 		switch {
-		case slices.ContainsFunc(all, func(c Component) bool { return !c.DeletesData() }):
+		case !allowDeletion(all):
 			if strings.HasPrefix(t.State.Component, "job-") { // jobs have no deleteData key in the stack file
 				return "data is kept on machine " + t.State.Machine
 			}
@@ -180,5 +180,10 @@ func (e *Env) dataNote(ts Targets, all []Component) string {
 // DeletesData reports whether removing the components deletes their data. This requires that deleteData was
 // applied earlier and that the user confirmed the deletion.
 func (e *Env) DeletesData(cs ...Component) bool {
-	return !e.KeepData && !slices.ContainsFunc(cs, func(c Component) bool { return !c.DeletesData() })
+	return !e.KeepData && allowDeletion(cs)
+}
+
+// allowDeletion reports whether all of the components set deleteData.
+func allowDeletion(cs []Component) bool {
+	return !slices.ContainsFunc(cs, func(c Component) bool { return !c.DeletesData() })
 }

@@ -137,7 +137,7 @@ func (l Resource[A, C, S]) preview(ctx context.Context, a *A, previous []*A, x p
 		return nil
 	}
 	x.leaving, x.uninstaller = departures.Leaving(), l.uninstaller(ctx, a, previous)
-	x.had = installed
+	x.had, x.deletable = installed, allowDeletion(components[A, C](previous))
 	if l.Guard != nil {
 		x.guard = func(ctx context.Context) (Guarded, error) { return l.Guard(ctx, a, previous, departures) }
 	}

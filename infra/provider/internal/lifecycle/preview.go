@@ -40,6 +40,8 @@ type previewContext struct {
 	// installed on.
 	leaving map[string]fleet.DepartingMachine
 	had     map[string]bool
+	// deletable is true if deleteData was applied, so that a confirmed update deletes the data of the leaving machines.
+	deletable bool
 	// lost lists the machines that were removed earlier while unreachable, and uninstaller plans their cleanup.
 	lost        []departure.Lost
 	uninstaller departure.Uninstaller
@@ -75,7 +77,7 @@ func (e *Env) preview(ctx context.Context, ts Targets, software *Software, x pre
 	if g.Notes != nil {
 		harm, remarks = g.Notes(ctx, plan.Order)
 	}
-	recorder.Preview(ctx, runlog.Plan{Plan: plan, Expiries: g.Expiries, Note: harm}, remarks, retainedDataNote(x.leaving))
+	recorder.Preview(ctx, runlog.Plan{Plan: plan, Expiries: g.Expiries, Note: harm}, remarks, retainedDataNote(x.leaving, x.deletable))
 	recorder.WarnUnderCLI(ctx, plan.SideEffects(len(x.had) > 0 && storesData(ts))...)
 	return err
 }
@@ -105,7 +107,7 @@ func (e *Env) plan(ctx context.Context, ts Targets, x previewContext, g fleet.Gu
 }
 
 // retainedDataNote returns a note listing the data directories that are kept on departing machines, or "".
-func retainedDataNote(leaving map[string]fleet.DepartingMachine) string {
+func retainedDataNote(leaving map[string]fleet.DepartingMachine, deletable bool) string {
 	var kept []string
 	unless := ""
 	for _, name := range slices.Sorted(maps.Keys(leaving)) {
@@ -120,6 +122,9 @@ func retainedDataNote(leaving map[string]fleet.DepartingMachine) string {
 	}
 	if kept == nil {
 		return ""
+	}
+	if deletable {
+		unless += "; `ops up --yes-delete-data` deletes it, because deleteData was applied"
 	}
 	return "data is kept in " + strings.Join(kept, ", ") + unless
 }
