@@ -37,6 +37,8 @@ func TestReleased_InterruptedProceduresResume_Soak(t *testing.T) {
 		}, up},
 		{"recovery", combined, func(t *testing.T, r quorumReplay) {
 			r.loseDisks(t, kafka.Unit, 2, 3)
+			// The last release trusts a leader that has not noticed the loss yet.
+			eventually(t, "the leader resigns", func() bool { return r.voters(t.Context()) == nil })
 			r.killRecovery(t, "node-1: started", 2, 3)
 		}, func(t *testing.T, r quorumReplay) {
 			wantAll(t, r.expect(t, 1, "up", "--yes"), "has not finished", "ops quorum recover", "--lost node-2 --lost node-3")

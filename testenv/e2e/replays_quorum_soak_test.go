@@ -129,11 +129,14 @@ func (r quorumReplay) roll(t *testing.T, l roleLayout) {
 	r.reach(t, l, func() { r.run(t, args...) })
 }
 
+func quorumAccess() adminapi.Access {
+	return adminapi.Access{Client: "test", Version: sarama.V3_9_2_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}
+}
+
 // voters returns the voters that the first responding broker reports, or nil if none responds.
 func (r quorumReplay) voters(ctx context.Context) []adminapi.QuorumReplica {
-	access := adminapi.Access{Client: "test", Version: sarama.V3_9_2_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}
 	for _, address := range r.records.brokers {
-		if q, err := access.DescribeQuorum(ctx, address); err == nil {
+		if q, err := quorumAccess().DescribeQuorum(ctx, address); err == nil {
 			return q.Voters
 		}
 	}
@@ -240,5 +243,19 @@ func TestReplay_QuorumOfOneVoter_Soak(t *testing.T) {
 		r.wantVoters(t, from)
 		on(t, r.machine(1), "systemctl stop "+kafka.Unit)
 		r.apply(t, to)
+	}})
+}
+
+// Unlike the model's, Kafka's leader keeps responding for a few seconds after it has lost its followers.
+func TestReplay_QuorumRecoveryBeforeLeaderResigns_Soak(t *testing.T) {
+	replayPaths(t, quorumPath{"both followers lose their disks", "vvv", "vvv", func(t *testing.T, r quorumReplay, _, _ roleLayout) {
+		q, err := quorumAccess().DescribeQuorum(t.Context(), r.records.brokers[0])
+		if err != nil {
+			t.Fatal(err)
+		}
+		followers := slices.DeleteFunc([]int{1, 2, 3}, func(n int) bool { return n == int(q.Leader) })
+		r.loseDisks(t, kafka.Unit, followers...)
+		wantAll(t, r.run(t, r.recoverArgs(followers...)...), "as the only voter")
+		r.run(t, "up", "--yes", "--no-verify")
 	}})
 }

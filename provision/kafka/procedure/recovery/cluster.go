@@ -27,6 +27,7 @@ import (
 	"slices"
 	"time"
 
+	"weir/provision/fleet/rollout"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/client/adminapi"
@@ -38,6 +39,7 @@ import (
 	"weir/provision/remote"
 	"weir/provision/remote/address"
 	"weir/provision/remote/parallel"
+	"weir/provision/remote/timeout"
 )
 
 // Cluster describes the declared nodes of a KRaft cluster and how to reach them.
@@ -181,6 +183,21 @@ func (c Cluster) quorum(ctx context.Context) *adminapi.Quorum {
 // for a few more seconds before it resigns.
 func hasMajority(q adminapi.Quorum) bool {
 	return 2*len(filter(q.Voters, cluster.CaughtUp)) > len(q.Voters)
+}
+
+// resignTimeout limits the wait for a leader to notice that it has lost its majority. Kafka takes 1.5 times
+// controller.quorum.fetch.timeout.ms, which is 2 s by default.
+const resignTimeout = 10 * time.Second
+
+// resigns reports whether the quorum loses its leader within resignTimeout. Until then, the leader describes the voters
+// that have just failed as caught up.
+func resigns(ctx context.Context, describe func(context.Context) *adminapi.Quorum) bool {
+	return rollout.Wait(ctx, timeout.Scaled(ctx, resignTimeout), func(ctx context.Context) error {
+		if describe(ctx) != nil {
+			return errors.New("the quorum has a leader")
+		}
+		return ctx.Err() // a canceled request does not show that the leader is gone
+	}, nil) == nil
 }
 
 // filter returns the items for which keep is true.

@@ -61,6 +61,22 @@ type Plan struct {
 // Plan inspects all nodes and decides how to recover from the loss of the named machines. It changes nothing, and
 // returns an error if the recovery is unsupported or unsafe.
 func (c Cluster) Plan(ctx context.Context, lost []string) (*Plan, error) {
+	return c.planSettled(ctx, lost, c.quorum)
+}
+
+// errResigned means that the leader may have extended its log since the inspection.
+var errResigned = errors.New("the quorum lost its leader during the inspection")
+
+// planSettled plans again if the leader resigns meanwhile. describe is [Cluster.quorum].
+func (c Cluster) planSettled(ctx context.Context, lost []string, describe func(context.Context) *adminapi.Quorum) (*Plan, error) {
+	p, err := c.plan(ctx, lost, describe)
+	if errors.Is(err, errResigned) {
+		return c.plan(ctx, lost, describe)
+	}
+	return p, err
+}
+
+func (c Cluster) plan(ctx context.Context, lost []string, describe func(context.Context) *adminapi.Quorum) (*Plan, error) {
 	if err := checkVersion(c.version.Name); err != nil {
 		return nil, err
 	}
@@ -91,7 +107,11 @@ func (c Cluster) Plan(ctx context.Context, lost []string) (*Plan, error) {
 		return nil, err
 	}
 	if !resumed {
-		if err := p.choosePhase(ctx, c.quorum(ctx)); err != nil {
+		live := describe(ctx)
+		if live != nil && !p.survivorsHaveMajority() && resigns(ctx, describe) {
+			return nil, errResigned
+		}
+		if err := p.choosePhase(ctx, live); err != nil {
 			return nil, err
 		}
 		p.degraded = degradedPartitions(p.Source.Log.partitions, idsOf(filter(p.survivors(), isBroker)))

@@ -10,8 +10,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"weir/provision/inventory"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
@@ -225,5 +228,26 @@ func TestChooseLeader(t *testing.T) {
 		if got := chooseLeader(p, slices.Clone(inSync), copies); got != want {
 			t.Errorf("in sync %v: got broker %d, want %d", inSync, got, want)
 		}
+	}
+}
+
+func TestPlan_WaitsForLeaderThatHasJustLostItsMajority(t *testing.T) {
+	for leadsFor, want := range map[time.Duration]Phase{3 * time.Second: RestoreQuorum, time.Hour: Rejoin} {
+		synctest.Test(t, func(t *testing.T) {
+			began := time.Now()
+			c := fakeCluster(t, "4.4.0", fakeNode{end: 50}, fakeNode{}, fakeNode{})
+			p, err := c.planSettled(t.Context(), []string{"m2", "m3"}, func(ctx context.Context) *adminapi.Quorum {
+				if time.Sleep(time.Second); ctx.Err() != nil || time.Since(began) > leadsFor {
+					return nil
+				}
+				return &adminapi.Quorum{Leader: 1, Voters: []adminapi.QuorumReplica{{ID: 1}, {ID: 2}, {ID: 3}}}
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if p.Phase != want {
+				t.Errorf("got phase %d with a leader for %s, want %d", p.Phase, leadsFor, want)
+			}
+		})
 	}
 }
