@@ -46,9 +46,9 @@ func (r *run) backUp(ctx context.Context) error {
 }
 
 // checkUnchanged returns an error if a survivor's log has grown since it was inspected, which takes a leader.
-func (r *run) checkUnchanged(ctx context.Context) error {
-	return parallel.Each(r.survivors(), func(n *NodeState) error {
-		now, err := r.cluster.observe(ctx, n.Node)
+func (p *Plan) checkUnchanged(ctx context.Context) error {
+	return parallel.Each(p.survivors(), func(n *NodeState) error {
+		now, err := p.cluster.observe(ctx, n.Node)
 		if err == nil && now.Log.ActiveSegment() != n.dir.Log.ActiveSegment() {
 			err = fmt.Errorf("the metadata log of %s changed after it was inspected, so the quorum may have a leader again", n)
 		}
