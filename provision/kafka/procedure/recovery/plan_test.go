@@ -32,6 +32,8 @@ type fakeNode struct {
 	voters                   []int32
 	// probe responds to the probes of lost controllers, which are down by default.
 	probe remotetest.Responder
+	// grows is true if the metadata log grows after the first inspection.
+	grows bool
 }
 
 func (n fakeNode) runner(name string, id int32, voters []int32) remote.Runner {
@@ -71,11 +73,15 @@ func (n fakeNode) runner(name string, id int32, voters []int32) remote.Runner {
 	if n.probe == nil {
 		n.probe = remotetest.Stdout("down\n")
 	}
+	inspection := remotetest.Stdout(dir + installation)
+	if n.grows {
+		inspection = remotetest.Then(remotetest.Stdout(dir+strings.Replace(installation, "\t72\n", "\t36\n", 1)), inspection)
+	}
 	return m.On(remotetest.Step("probe a lost controller"), n.probe).
 		On(remotetest.Step("read the metadata log"), remotetest.Stdout(dump)).
 		On(remotetest.Step("read the recovery checkpoint"), remotetest.Stdout(n.checkpoint)).
 		On(remotetest.Contains("list stays"), remotetest.Stdout(partitions)).
-		On(remotetest.Step("inspect the node"), remotetest.Stdout(dir+installation))
+		On(remotetest.Step("inspect the node"), inspection)
 }
 
 // fakeNetwork refuses all connections.
@@ -249,5 +255,15 @@ func TestPlan_WaitsForLeaderThatHasJustLostItsMajority(t *testing.T) {
 				t.Errorf("got phase %d with a leader for %s, want %d", p.Phase, leadsFor, want)
 			}
 		})
+	}
+}
+
+func TestPlan_InspectsAgainIfLogGrows(t *testing.T) {
+	p, err := fakeCluster(t, "4.4.0", fakeNode{end: 50, grows: true}, fakeNode{}, fakeNode{}).Plan(t.Context(), []string{"m2", "m3"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := p.checkUnchanged(t.Context()); err != nil {
+		t.Errorf("got %v, want a plan for the grown log", err)
 	}
 }
