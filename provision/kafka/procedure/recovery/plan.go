@@ -67,7 +67,7 @@ func (c Cluster) Plan(ctx context.Context, lost []string) (*Plan, error) {
 // errResigned means that the leader may have extended its log since the inspection.
 var errResigned = errors.New("the quorum lost its leader during the inspection")
 
-// planSettled plans again if the leader resigns or a log grows meanwhile. describe is [Cluster.quorum].
+// planSettled plans again if the leader resigns or a log grows during the inspection. describe is [Cluster.quorum].
 func (c Cluster) planSettled(ctx context.Context, lost []string, describe func(context.Context) *adminapi.Quorum) (*Plan, error) {
 	p, err := c.plan(ctx, lost, describe)
 	if errors.Is(err, errResigned) || err == nil && p.Phase == RestoreQuorum && p.checkUnchanged(ctx) != nil {
