@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -62,8 +63,9 @@ done`
 	wantAll(t, on(t, next, tools+"kafka-configs.sh --version 2>&1 || true"), "Could not find or load main class")
 	for _, s := range []sshStack{m.old, m.next} {
 		s.usePrograms(t, filepath.Join(repositoryOf(t), "bin"))
-		s.wantOnlyStartCheckMissing(t)
 	}
+	m.old.wantOnlyAdditionsMissing(t)
+	m.next.wantOnlyAdditionsMissing(t, "-share.coordinator.state.topic.replication.factor=1", "-share.coordinator.state.topic.min.isr=1")
 	on(t, old, "echo exit >>"+tools+"kafka-topics.sh; rm "+tools+"zookeeper-shell.sh") // ZooKeeper and the broker share this release
 	wantAll(t, m.old.mustOps(t, 10, "drift").stdout, "kafka-topics.sh", "zookeeper-shell.sh")
 	for _, s := range []sshStack{m.old, m.next} {
@@ -80,10 +82,10 @@ done`
 	t.Logf("the servers' processes are still %q", strings.Fields(before))
 }
 
-// wantOnlyStartCheckMissing checks the drift of a cluster that predates the start check.
-func (s sshStack) wantOnlyStartCheckMissing(t *testing.T) {
+// wantOnlyAdditionsMissing checks that the only drift is the missing start check and the given diff lines of server.properties.
+func (s sshStack) wantOnlyAdditionsMissing(t *testing.T, wantLines ...string) {
 	t.Helper()
-	type item struct{ Kind, Target, Found string }
+	type item struct{ Kind, Target, Found, Diff string }
 	var report struct {
 		Machines []struct{ Differences []item }
 		Cluster  []item
@@ -93,10 +95,16 @@ func (s sshStack) wantOnlyStartCheckMissing(t *testing.T) {
 	wantNone(t, out, `"unreachable"`)
 	check(t, json.Unmarshal([]byte(out), &report))
 	want := []string{dropIn, filepath.Dir(dropIn), "/etc/weir/kafka/start-check.sh", "/etc/weir/kafka/StartCheck.java", "/var/lib/weir/manifest/kafka.json"}
+	var lines []string
 	for _, d := range slices.Concat(report.Cluster, report.Machines[0].Differences) {
-		if !slices.Contains(want, d.Target) {
+		if d.Target == "/etc/weir/kafka/server.properties" && d.Diff != "" {
+			lines = regexp.MustCompile(`(?m)^[-+].*`).FindAllString(d.Diff, -1)
+		} else if !slices.Contains(want, d.Target) {
 			t.Errorf("stack %s: got the drift %+v, want only %q", s.stack, d, want)
 		}
+	}
+	if !slices.Equal(lines, wantLines) {
+		t.Errorf("stack %s: got the diff lines %q in server.properties, want %q", s.stack, lines, wantLines)
 	}
 }
 
