@@ -127,5 +127,5 @@ func testSmoke_SparkCountsWithCheckpointsOnHDFS(t *testing.T) {
 	s.send(t, 1000)
 	s.awaitTotals(t)
 	wantAll(t, on(t, stack.machines[0], "HADOOP_USER_NAME=spark /opt/weir/hdfs/current/bin/hdfs dfs -ls -R /spark/popular"), "/offsets/0")
-	stack.mustOps(t, 0, "verify", "--only", "hdfs,spark,jobs", "--slow", busyHost)
+	s.verify(t, "hdfs,spark,jobs")
 }

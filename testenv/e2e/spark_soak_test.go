@@ -90,7 +90,7 @@ func TestSparkCountsOnSecuredCluster_Soak(t *testing.T) {
 	s.connect(t, "172.30.97.11:9091", config)
 	s.send(t, 1000)
 	s.awaitTotals(t)
-	s.mustOps(t, 0, "verify", "--stack", sparkStack, "--only", "spark,jobs,access")
+	s.verify(t, "spark,jobs,access")
 
 	key := on(t, s.machine(3), `sed -n 's/^ssl.keystore.key=[^n]*n\(.\{40\}\).*/\1/p' /etc/weir/job-popular/kafka.properties`)
 	if key = strings.TrimSpace(key); len(key) != 40 {

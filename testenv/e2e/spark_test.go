@@ -186,6 +186,13 @@ func (s *spark) printed(t *testing.T, pattern string) []string {
 	return regexp.MustCompile(pattern).FindAllString(logs, -1)
 }
 
+// verify requires the given checks to pass. A driver loads its REST API on the first request, while it competes with the
+// cluster's other JVMs for the CPUs.
+func (s *spark) verify(t *testing.T, checks string) {
+	t.Helper()
+	s.mustOps(t, 0, "verify", "--only", checks, "--slow", busyHost)
+}
+
 func testSpark_CountsEveryMessageOnce(t *testing.T) {
 	s := newSpark(t)
 	s.begin(t)
@@ -210,5 +217,5 @@ func testSpark_CountsEveryMessageOnce(t *testing.T) {
 		t.Errorf("got the rows %q, want the query to resume without repeating the first", rows)
 	}
 	wantAll(t, s.mustOps(t, 0, "up", "--yes", "--no-verify").all(), ": no changes")
-	s.mustOps(t, 0, "verify", "--only", "hdfs,spark,jobs")
+	s.verify(t, "hdfs,spark,jobs")
 }
