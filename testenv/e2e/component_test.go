@@ -10,8 +10,6 @@ import (
 )
 
 const (
-	// componentPage is the page of the manual with the example programs.
-	componentPage = "pulumi-cluster.md"
 	// maxExampleLines is the length that a complete program should not exceed.
 	maxExampleLines = 40
 	// componentJVM makes the examples' brokers start faster.
@@ -24,11 +22,13 @@ var componentConfig = map[string]string{
 	"offsets.topic.num.partitions": "3", "transaction.state.log.num.partitions": "3",
 }
 
-// componentExample returns the example program in a language, after checking its length.
+// componentExample returns the example program in "yaml" or "go", after checking its length.
 func componentExample(t *testing.T, language string) string {
 	t.Helper()
-	text := fromManual(t, componentPage, language)
-	if language == "go" {
+	var text string
+	if language == "yaml" {
+		text = fromManual(t, "## YAML")[0]
+	} else {
 		source, err := os.ReadFile("../../docs/examples/secured/main.go")
 		if err != nil {
 			t.Fatal(err)

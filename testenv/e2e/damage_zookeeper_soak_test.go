@@ -116,16 +116,6 @@ func (c *filesCluster) followHint(t *testing.T, output, marker string) {
 	}
 }
 
-// manualScript returns the first shell block of a section in docs/disaster-recovery.md.
-func manualScript(t *testing.T, heading string) string {
-	page, err := os.ReadFile(filepath.Join(repositoryOf(t), "docs/disaster-recovery.md"))
-	block := regexp.MustCompile("(?s)# " + heading + "\n.*?```sh\n(.*?)```").FindSubmatch(page)
-	if block == nil {
-		t.Fatalf("got no commands under %q (%v), want a shell block", heading, err)
-	}
-	return string(block[1])
-}
-
 func TestDamage_DuringUpdate_Soak(t *testing.T) {
 	c := startDefaultStack(t)
 	c.editCluster(t, func(_, kafka section) {
@@ -189,7 +179,7 @@ func TestDamage_Ensemble_Soak(t *testing.T) {
 			on(t, c.machine(node), ": >"+memberData+"/currentEpoch; systemctl stop weir-zookeeper")
 		}
 		wantAll(t, c.must(t, 10, "verify --only zookeeper"), "#restore-a-zookeeper-ensemble")
-		save, restore, _ := strings.Cut(manualScript(t, "Restore a ZooKeeper ensemble"), "\n\n")
+		save, restore, _ := strings.Cut(fromManual(t, "### Restore a ZooKeeper ensemble")[0], "\n\n")
 		archive := on(t, c.machine(1), save+"\nbase64 -w 0 /root/ensemble.tgz")
 		for _, node := range []int{2, 3} {
 			on(t, c.machine(node), "echo "+archive+" | base64 -d >/root/ensemble.tgz\n"+restore)
@@ -247,7 +237,7 @@ func TestDamage_OnlyMember_Soak(t *testing.T) {
 	if got := on(t, c.machine(1), show); got != before {
 		t.Fatalf("got %s after the repair, want %s", got, before)
 	}
-	on(t, c.machine(1), manualScript(t, "Write a ZooKeeper snapshot"))
+	on(t, c.machine(1), fromManual(t, "### Write a ZooKeeper snapshot")[0])
 	c.rollAll(t)
 }
 

@@ -1,9 +1,7 @@
 package e2e
 
 import (
-	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"runtime"
 	"strings"
@@ -16,7 +14,7 @@ import (
 // The manual's commands take a new user from the package to a record that is written and read back. They run at a terminal on
 // Debian 12, against one machine instead of three.
 func testGettingStarted_RoundTrip(t *testing.T) {
-	guide := shellBlocks(t, "first-cluster.md", "## On your own machines", 4)
+	guide := fromManual(t, "## On your own machines")
 	create, declare, install, roundTrip := guide[0], guide[1], guide[2], guide[3]
 	d, server := newWorkstation(t, tempMachine(t, 45)), tempMachine(t, 46)
 
@@ -51,7 +49,7 @@ apt-get update -qq && apt-get install -qq kcat`)
 		// The next step needs these users, and shares this step's ops up.
 		d.run(t, inGuideProject+"ops user add audit --read orders --stack prod; ops user add billing --read orders --group billing --stack prod\n"+
 			"ops user add web --write clicks --stack prod")
-		commands := shellBlocks(t, "clients.md", "### kcat and older librdkafka clients", 1)[0]
+		commands := fromManual(t, "### kcat and older librdkafka clients")[0]
 		wantAll(t, d.atTerminal(t, inGuideProject+commands, "yes\n"), "written: orders-0", "read: hello")
 		if got := d.run(t, inGuideProject+"ops console consumer orders --from-beginning --to-end --stack prod 2>/dev/null"); got != "hello\nhello\n" {
 			t.Errorf("the topic contains %q, want one record from each example that succeeded", got)
@@ -94,25 +92,6 @@ func downloadWheel(t *testing.T, name string) string {
 		t.Fatalf("pip download %s: %v; `make setup SETUP=--clients` installs pip\n%s", name, err, out)
 	}
 	return dir
-}
-
-// shellBlocks returns the shell code blocks between a heading of the manual and the next one. There must be count of them, so that
-// a new block cannot go untested.
-func shellBlocks(t *testing.T, page, heading string, count int) (blocks []string) {
-	t.Helper()
-	text, err := os.ReadFile(filepath.Join(repositoryOf(t), "docs", page))
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, section, _ := strings.Cut(string(text), "\n"+heading+"\n")
-	section, _, _ = strings.Cut(section, "\n##")
-	for _, found := range regexp.MustCompile("(?s)```sh\n(.*?) *```").FindAllStringSubmatch(section, -1) {
-		blocks = append(blocks, found[1])
-	}
-	if len(blocks) != count {
-		t.Fatalf("%s has %d shell blocks under %q, want %d", page, len(blocks), heading, count)
-	}
-	return blocks
 }
 
 // replaceOnce replaces the only match of a regular expression in the manual's commands.

@@ -16,7 +16,7 @@ import (
 func TestManual_GoExampleRuns_Soak(t *testing.T) {
 	const stack = "e2e-ours"
 	s := inProject(t, stack, map[string]string{
-		"main.go":                   fromManual(t, "pulumi.md", "go"),
+		"main.go":                   fromManual(t, "## Go programs")[0],
 		"Pulumi.yaml":               "name: ours\nruntime: go\nplugins: {providers: [{name: weir, path: /usr/lib/weir}]}\n",
 		"Pulumi." + stack + ".yaml": repairedStackFile(),
 	})
@@ -61,7 +61,7 @@ func withYAMLHost(t *testing.T, s project) project {
 
 func TestManual_YAMLExampleRuns_Soak(t *testing.T) {
 	const stack = "lab"
-	s := inProject(t, stack, map[string]string{"Pulumi.yaml": fromManual(t, "pulumi.md", "yaml"), "Pulumi.lab.yaml": "config: {}\n"})
+	s := inProject(t, stack, map[string]string{"Pulumi.yaml": fromManual(t, "## YAML programs")[0], "Pulumi.lab.yaml": "config: {}\n"})
 	s = withYAMLHost(t, s)
 	s.shell(t, 0, "pulumi stack init "+stack)
 	s.shell(t, 0, "pulumi up --yes")

@@ -8,18 +8,49 @@ import (
 	"testing"
 )
 
-// fromManual returns the first code block in the given language from a page of the manual.
-func fromManual(t *testing.T, page, language string) string {
+// manualSections lists the sections of the manual whose code blocks the tests run. Each has the number of its blocks in
+// one language, so that a new block cannot go untested.
+var manualSections = map[string]struct {
+	page, language string
+	blocks         int
+}{
+	"## On your own machines":                {"first-cluster.md", "sh", 4},
+	"### kcat and older librdkafka clients":  {"clients.md", "sh", 1},
+	"### A lost broker still has partitions": {"disaster-recovery.md", "sh", 6},
+	"### Write a ZooKeeper snapshot":         {"disaster-recovery.md", "sh", 1},
+	"### Restore a ZooKeeper ensemble":       {"disaster-recovery.md", "sh", 1},
+	"## Go programs":                         {"pulumi.md", "go", 1},
+	"## YAML programs":                       {"pulumi.md", "yaml", 1},
+	"## YAML":                                {"pulumi-cluster.md", "yaml", 1},
+}
+
+// Most tests that run the manual's code are not part of .ci/run. This one fails there if an edit removes their input.
+func testManual_HasTestedCodeBlocks(t *testing.T) {
+	for heading := range manualSections {
+		fromManual(t, heading)
+	}
+}
+
+// fromManual returns the code blocks between a heading in manualSections and the next heading.
+func fromManual(t *testing.T, heading string) (blocks []string) {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(repositoryOf(t), "docs", page))
+	want, listed := manualSections[heading]
+	if !listed {
+		t.Fatalf("got the heading %q, want one in manualSections", heading)
+	}
+	text, err := os.ReadFile(filepath.Join(repositoryOf(t), "docs", want.page))
 	if err != nil {
 		t.Fatal(err)
 	}
-	found := regexp.MustCompile("(?s)```" + language + "\n(.*?)```").FindSubmatch(text)
-	if found == nil {
-		t.Fatalf("%s: got no code block, want one in %s", page, language)
+	_, section, _ := strings.Cut(string(text), "\n"+heading+"\n")
+	section, _, _ = strings.Cut(section, "\n##")
+	for _, found := range regexp.MustCompile("(?s)```"+want.language+"\n(.*?) *```").FindAllStringSubmatch(section, -1) {
+		blocks = append(blocks, found[1])
 	}
-	return string(found[1])
+	if len(blocks) != want.blocks {
+		t.Fatalf("%s: got %d %s blocks under %q, want %d", want.page, len(blocks), want.language, heading, want.blocks)
+	}
+	return blocks
 }
 
 // inProject creates a standalone Pulumi project with the given files.

@@ -18,7 +18,7 @@ import (
 // Two of three brokers lose only their metadata disks, and the survivor is missing the newest records. The manual's commands must
 // save every acknowledged record, although the copy is interrupted once and the lost logs end with an incomplete batch.
 func TestQuorumRecovery_ManualSavesLastCopy_Soak(t *testing.T) {
-	blocks := shellBlocks(t, "disaster-recovery.md", "### A lost broker still has partitions", 6)
+	blocks := fromManual(t, "### A lost broker still has partitions")
 	stop, compare, directories, transfer, verify, release := blocks[0], blocks[1], blocks[2], blocks[3], blocks[4], blocks[5]
 	const replica = "/disk2/kafka/orders-0"
 	c := newProcedureCluster(t)
