@@ -211,25 +211,22 @@ func TestMakeUp_DoesNotPrompt(t *testing.T) {
 	}
 }
 
-// testedSection matches the calls with which the end-to-end tests read commands from the manual.
-var testedSection = regexp.MustCompile(`shellBlocks\(t, "([^"]+)", "([^"]+)", (\d+)\)`)
+// testedSection matches the entries of manualSections, which lists the code blocks that the end-to-end tests run.
+var testedSection = regexp.MustCompile(`"(#+ [^"]+)": +\{"([^"]+)", "(\w+)", (\d+)\}`)
 
 // The suites that run these commands are not part of .ci/run, so an edit of the manual could break them unnoticed.
 func TestDocs_KeepTheCommandsThatTestsRun(t *testing.T) {
-	files, _ := filepath.Glob("../testenv/e2e/*_test.go") // the pattern is valid
-	found := 0
-	for _, file := range files {
-		for _, call := range testedSection.FindAllStringSubmatch(read(t, file), -1) {
-			found++
-			_, section, _ := strings.Cut(read(t, call[1]), "\n"+call[2]+"\n")
-			section, _, _ = strings.Cut(section, "\n##")
-			if got := strconv.Itoa(strings.Count(section, "```sh\n")); got != call[3] {
-				t.Errorf("%s has %s shell blocks under %q, but %s runs %s", call[1], got, call[2], file, call[3])
-			}
-		}
+	entries := testedSection.FindAllStringSubmatch(read(t, "../testenv/e2e/manual_test.go"), -1)
+	if len(entries) == 0 {
+		t.Error("got no match for testedSection, want the entries of manualSections")
 	}
-	if found == 0 {
-		t.Error("no test matches testedSection; the pattern may be out of date")
+	for _, entry := range entries {
+		heading, page, language, want := entry[1], entry[2], entry[3], entry[4]
+		_, section, _ := strings.Cut(read(t, page), "\n"+heading+"\n")
+		section, _, _ = strings.Cut(section, "\n##")
+		if got := strconv.Itoa(strings.Count(section, "```"+language+"\n")); got != want {
+			t.Errorf("%s: got %s %s blocks under %q, want %s", page, got, language, heading, want)
+		}
 	}
 }
 

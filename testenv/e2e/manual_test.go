@@ -9,7 +9,7 @@ import (
 )
 
 // manualSections lists the sections of the manual whose code blocks the tests run. Each has the number of its blocks in
-// one language, so that a new block cannot go untested.
+// one language, so that a new block cannot go untested. A unit test in docs checks this list against the manual.
 var manualSections = map[string]struct {
 	page, language string
 	blocks         int
@@ -22,13 +22,6 @@ var manualSections = map[string]struct {
 	"## Go programs":                         {"pulumi.md", "go", 1},
 	"## YAML programs":                       {"pulumi.md", "yaml", 1},
 	"## YAML":                                {"pulumi-cluster.md", "yaml", 1},
-}
-
-// Most tests that run the manual's code are not part of .ci/run. This one fails there if an edit removes their input.
-func testManual_HasTestedCodeBlocks(t *testing.T) {
-	for heading := range manualSections {
-		fromManual(t, heading)
-	}
 }
 
 // fromManual returns the code blocks between a heading in manualSections and the next heading.

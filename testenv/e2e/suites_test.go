@@ -12,7 +12,6 @@ func TestArticle(t *testing.T) {
 
 // TestSmoke starts every component once, on as few clusters as possible. .ci/run runs it and TestArticle.
 func TestSmoke(t *testing.T) {
-	t.Run("Manual_HasTestedCodeBlocks", testManual_HasTestedCodeBlocks)
 	t.Run("Readme_PulumiUp", testReadme_PulumiUp)
 	t.Run("Smoke_MigratesAndOperatesSecuredCluster", testSmoke_MigratesAndOperatesSecuredCluster)
 	t.Run("Smoke_SparkCountsWithCheckpointsOnHDFS", testSmoke_SparkCountsWithCheckpointsOnHDFS)
