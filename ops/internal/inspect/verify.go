@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -61,7 +62,8 @@ and read them back from every replica, and recount the results that the calculat
 failed check reports what was found, what was expected and what to run next.
 
 Exits with 0 if every selected check completed and passed, 10 if the cluster is unhealthy, and 1 if
-it could not be checked or some checks did not complete.
+it could not be checked or some checks did not complete. With --exit-when-healthy, the timeouts
+double after each run in which some checks did not complete and none failed.
 
 Available checks: ` + strings.Join(verify.Names(), ", ") + `.`,
 		Args: cobra.NoArgs,
@@ -149,7 +151,8 @@ func (a commands) watchVerify(ctx context.Context, session *opsconn.Session, f v
 	}
 }
 
-// verifyUntil repeats the checks until the cluster is healthy, and prints the last report.
+// verifyUntil repeats the checks until the cluster is healthy, and prints the last report. After an incomplete run, it doubles the
+// timeouts, because the checks would time out again on a busy machine.
 func (a commands) verifyUntil(ctx context.Context, session *opsconn.Session, f verifyFlags) (exit.Code, error) {
 	wait := timeout.Scaled(ctx, healthyTimeout)
 	if f.options.Timeout > 0 {
@@ -167,6 +170,9 @@ func (a commands) verifyUntil(ctx context.Context, session *opsconn.Session, f v
 			}
 		} else {
 			a.Console.Note("not healthy yet: " + last.Reasons())
+		}
+		if last.Incomplete() {
+			f.options.Timeout = min(2*cmp.Or(f.options.Timeout, timeout.Scaled(ctx, verify.RunLimit)), wait)
 		}
 		_ = timeout.Pause(limited, f.interval)
 		if found := verify.Run(limited, session, f.options); limited.Err() == nil {
