@@ -140,9 +140,12 @@ RACE := $(addprefix ./provision/,remote machine fleet fleet/rollout remote/paral
   $(addprefix ./jobs/,producer producer/internal/send fetch internal/exporter backup/writer) \
   $(addprefix ./ops/internal/,opsconn inspect/verify inspect/status)
 
+# Decrypting an SSH key spends its time in Blowfish, which is about nine times slower with race instrumentation.
+UNINSTRUMENTED := -gcflags=golang.org/x/crypto/blowfish=-race=false
+
 race: SETUP := --race
 race: setup ## run the unit tests of the concurrent packages with the race detector
-	CGO_ENABLED=1 $(TEST) -race -short -skip '$(IN_SUITES)' $(RACE)
+	CGO_ENABLED=1 $(TEST) -race $(UNINSTRUMENTED) -short -skip '$(IN_SUITES)' $(RACE)
 
 stress: SETUP := --tests
 stress: setup ## repeat the unit tests that use goroutines or timers while four busy processes compete for the CPUs (COUNT=100; PACKAGES=./jobs/... selects packages)
