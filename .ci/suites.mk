@@ -60,7 +60,7 @@ suite-smoke suite-cluster: bin/infra
 packages = $(sort $(dir $(shell grep -rl '$(1)' --include='*_test.go' ./infra ./provision ./jobs ./ops ./testenv)))
 
 # These suites consist of other packages' tests, which need containers, the Pulumi CLI, Chromium, a JVM or root.
-suite-testenv: TESTS = -run '$(SCENARIO)' $(shell go list ./testenv/... | grep -v '^weir/testenv/e2e')
+suite-testenv: TESTS = -run '$(SCENARIO)' -skip '$(IN_SUITES)' $(shell go list ./testenv/... | grep -v '^weir/testenv/e2e')
 suite-pulumi: TESTS = -run '($(SCENARIO)).*_WithPulumi$$' $(call packages,^func Test.*_WithPulumi)
 suite-browser: TESTS = -run '($(SCENARIO)).*_WithChromium$$' $(call packages,^func Test.*_WithChromium)
 suite-jvm: TESTS = -run '($(SCENARIO)).*_WithJVM$$' $(call packages,^func Test.*_WithJVM)
