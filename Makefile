@@ -167,9 +167,15 @@ LONG_PACKAGES := ./provision/kafka/procedure/quorum ./jobs/backup/restore ./jobs
 IN_SIMULATE := ^Test($(subst $() ,|,$(LONG_TESTS)))$$
 
 simulate: ## run the simulator's tests, and the long searches and crash tests (one in SAMPLE=100 interruptions, SEEDS=300 random scenarios from SEED=1; SCENARIO replays one)
+	@$(MAKE) --keep-going --jobs=2 simulator-tests $(if $(SCENARIO),,long-tests)
+
+.PHONY: simulator-tests long-tests
+simulator-tests:
 	go test $(QUICK) -count 1 -timeout 0 -v ./ops/internal/simulator \
 	  $(if $(SCENARIO),-run TestReplay -scenario '$(SCENARIO)',-sample $(SAMPLE) -seeds $(SEEDS) -first-seed $(SEED))
-	$(if $(SCENARIO),,go test $(QUICK) -timeout 20m -run '$(IN_SIMULATE)' $(LONG_PACKAGES))
+
+long-tests:
+	go test $(QUICK) -timeout 20m -run '$(IN_SIMULATE)' $(LONG_PACKAGES)
 
 apidiff: ## check that the public packages are compatible with the latest release; needs the full Git history
 	go build -C .ci/tools/lint -o ../../../bin/apidiff ./apidiff
