@@ -64,6 +64,7 @@ suite-testenv: TESTS = -run '$(SCENARIO)' -skip '$(IN_SUITES)' $(shell go list .
 suite-pulumi: TESTS = -run '($(SCENARIO)).*_WithPulumi$$' $(call packages,^func Test.*_WithPulumi)
 suite-browser: TESTS = -run '($(SCENARIO)).*_WithChromium$$' $(call packages,^func Test.*_WithChromium)
 suite-jvm: TESTS = -run '($(SCENARIO)).*_WithJVM$$' $(call packages,^func Test.*_WithJVM)
+suite-jvm: export MAVEN_OPTS += -XX:TieredStopAtLevel=1 # Maven exits before the optimizing compiler pays off
 suite-root: TESTS = -exec "'$(CURDIR)/.ci/tools/in-container.sh'" -run '($(SCENARIO)).*_WithRoot$$' $(call packages,^func Test.*_WithRoot)
 suite-testenv suite-pulumi suite-browser suite-jvm suite-root: $(if $(filter-out testenv pulumi browser jvm root,$(SUITE)),bin/e2e.test)
 suite-testenv suite-pulumi suite-browser suite-jvm suite-root:

@@ -154,7 +154,10 @@ func TestExamples_RunAgainstSecuredBroker_WithJVM(t *testing.T) {
 		if c.Reads {
 			want = append(want, "read: hello\n")
 		}
-		for _, program := range [][]string{{"go", "run", c.Dir + "/example.go"}, {"java", "-cp", b.Software + "/libs/*", c.Dir + "/Example.java"}} {
+		for _, program := range [][]string{
+			{"go", "run", c.Dir + "/example.go"},
+			{"java", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", b.Software + "/libs/*", c.Dir + "/Example.java"},
+		} {
 			ctx, cancel := context.WithTimeout(t.Context(), exampleTimeout)
 			out, err := exec.CommandContext(ctx, program[0], program[1:]...).CombinedOutput()
 			cancel()
