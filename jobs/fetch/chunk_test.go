@@ -220,7 +220,8 @@ func TestCursor_DoesNotAllocatePerRecord(t *testing.T) {
 		batch.Attributes = codec
 		data, memory, u := batch.Bytes(), new(buffer), new(decompressor)
 		seen := 0
-		allocated := testing.AllocsPerRun(10, func() {
+		// Under the race detector, sync.Pool drops items at random, so zstd's allocations need many runs for a stable mean.
+		allocated := testing.AllocsPerRun(100, func() {
 			memory.scratch = memory.scratch[:0]
 			chunk, err := newChunk(response{records: data}, 0, memory, u)
 			if err != nil {
@@ -232,7 +233,7 @@ func TestCursor_DoesNotAllocatePerRecord(t *testing.T) {
 		})
 		// A few allocations per chunk are allowed, but none per record.
 		if seen == 0 || allocated > 5 {
-			t.Errorf("codec %d: a chunk of 1000 records allocates %v times", codec, allocated)
+			t.Errorf("codec %d: got %v allocations per chunk and %d value bytes, want at most 5 allocations and some bytes", codec, allocated, seen)
 		}
 	}
 }
