@@ -4,9 +4,10 @@ package e2e
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"net"
-	"os/exec"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -161,6 +162,22 @@ func TestReplay_RebuiltMigrationControllerBecomesVoter_Soak(t *testing.T) {
 	c.run(t, "roll", "--yes")
 }
 
+// kafkaPending reports whether the saved state has a pending operation on the Kafka resource. The provider's update is
+// briefly pending before it, but a kill at that point leaves no unfinished update.
+func (c procedureCluster) kafkaPending(context.Context) bool {
+	type operation struct{ Resource struct{ Type string } }
+	var saved struct {
+		Checkpoint struct {
+			Latest struct {
+				Pending []operation `json:"pending_operations"`
+			}
+		}
+	}
+	text, err := os.ReadFile(filepath.Join(c.dir, ".weir/state/.pulumi/stacks/weir", c.stack+".json"))
+	return err == nil && json.Unmarshal(text, &saved) == nil &&
+		slices.ContainsFunc(saved.Checkpoint.Latest.Pending, func(o operation) bool { return o.Resource.Type == "weir:index:Kafka" })
+}
+
 // secured security up@1 revert repair
 func TestReplay_RevertKeepsPortsClosed_Soak(t *testing.T) {
 	c := newProcedureCluster(t)
@@ -168,9 +185,7 @@ func TestReplay_RevertKeepsPortsClosed_Soak(t *testing.T) {
 	c.run(t, "up", "--yes", "--no-verify")
 	before := c.nodes().mainPIDs(t, kafkaUnit)
 	c.declare(t, 3, tlsLayout.keys)
-	c.killWhen(t, func(ctx context.Context) bool { // the state lists the update as pending
-		return exec.CommandContext(ctx, "grep", "-rqs", `"updating"`, filepath.Join(c.dir, ".weir")).Run() == nil
-	}, "up", "--yes")
+	c.killWhen(t, c.kafkaPending, "up", "--yes")
 	wantAll(t, c.run(t, "status"), "has not finished")
 	c.declare(t, 3, securedRoles)
 	out := c.run(t, "up", "--yes")
