@@ -90,3 +90,13 @@ func TestFaults_RejectedConfigEndsTheGate(t *testing.T) {
 		t.Errorf("want the rejection without a timeout:\n%s", trace)
 	}
 }
+
+// A retry without a pause would stop the simulated clock, so this scenario would never end.
+func TestFaults_BrokerFreezesWhileThrottlesAreRemoved(t *testing.T) {
+	trace := strings.Join(mustPlay(t, "four:15 lose:m4 wait remove freeze@7:m3 up repair").trace, "\n")
+	for _, want := range []string{"remove throttles from broker 3", "removing the throttles that an earlier reassignment left behind"} {
+		if !strings.Contains(trace, want) {
+			t.Errorf("got this trace, want it to contain %q:\n%s", want, trace)
+		}
+	}
+}

@@ -114,14 +114,16 @@ func Remove(ctx context.Context, c Cluster, all []Throttle) (left []Throttle, er
 }
 
 // repeatOnTimeout calls an idempotent operation until it ends without a timeout or ctx is done. A broker that has just
-// copied replicas can be slow to respond.
-func repeatOnTimeout(ctx context.Context, do func() error) error {
-	for {
-		err := do()
-		if _, timedOut := errors.AsType[*timeout.Error](err); !timedOut || ctx.Err() != nil {
+// copied replicas can be slow to respond. It pauses between attempts, because a timeout error can be returned immediately.
+func repeatOnTimeout(ctx context.Context, do func() error) (err error) {
+	_ = rollout.Wait(ctx, timeout.Scaled(ctx, changeTimeout), func(context.Context) error { // the result is the last attempt's error
+		err = do()
+		if _, timedOut := errors.AsType[*timeout.Error](err); timedOut {
 			return err
 		}
-	}
+		return nil
+	}, nil)
+	return err
 }
 
 func removeGroup(ctx context.Context, c Cluster, group []Throttle) error {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"weir/provision/kafka/client/adminapi"
@@ -66,4 +67,22 @@ func TestRepeatOnTimeout(t *testing.T) {
 			t.Errorf("%s: got %v after %d calls, want %v after %d", name, err, calls, want, len(c.results))
 		}
 	}
+}
+
+func TestRepeatOnTimeout_PausesBetweenAttempts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := timeout.Limit(t.Context(), changeTimeout)
+		defer cancel()
+		const maxCalls = 200
+		immediate, calls := timeout.NoResponse(ctx, time.Second), 0
+		err := repeatOnTimeout(ctx, func() error {
+			if calls++; calls > maxCalls {
+				cancel()
+			}
+			return immediate
+		})
+		if !errors.Is(err, immediate) || calls < 2 || calls > maxCalls {
+			t.Errorf("got %v after %d calls, want %v after 2 to %d", err, calls, immediate, maxCalls)
+		}
+	})
 }
