@@ -18,6 +18,7 @@
 //
 // A failure prints the trace of the shortest scenario that shows it, and the command that replays it. actions.go and hazards.go
 // describe the words of a scenario. A scenario whose faults did not apply is checked, but is not counted as a run.
+// A command that exceeds -command-timeout in real time ends the process, which prints the scenario and all stacks.
 //
 // `make soak SHARD=mutants` disables a seeded sample of the conditions that refuse or wait, one at a time. It logs for each
 // whether the searches find it, only its package's unit tests do, or it survives, and lists the conditions that are true in no

@@ -91,7 +91,7 @@ func TestFaults_RejectedConfigEndsTheGate(t *testing.T) {
 	}
 }
 
-// A retry without a pause would stop the simulated clock, so this scenario would never end.
+// A retry without a pause would stop the simulated clock, so this scenario would exceed -command-timeout.
 func TestFaults_BrokerFreezesWhileThrottlesAreRemoved(t *testing.T) {
 	trace := strings.Join(mustPlay(t, "four:15 lose:m4 wait remove freeze@7:m3 up repair").trace, "\n")
 	for _, want := range []string{"remove throttles from broker 3", "removing the throttles that an earlier reassignment left behind"} {

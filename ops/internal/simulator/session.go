@@ -178,10 +178,23 @@ type interruption struct {
 // startupTime is how long it takes to enter a command and to start ops.
 const startupTime = 4 * time.Second / model.Speedup
 
+var commandTimeout = flag.Duration("command-timeout", 10*time.Minute, "the real time that one simulated command may take")
+
+// watchdog ends the process if a command exceeds -command-timeout. A busy loop stops the virtual clock, so no deadline inside the
+// bubble expires. It must be called outside a bubble.
+func watchdog(test string, actions []string) *time.Timer {
+	return time.AfterFunc(*commandTimeout, func() {
+		debug.SetTraceback("all")
+		panic(fmt.Sprintf("%s: a command is still running after %v of real time, in or after the scenario '%s'",
+			test, *commandTimeout, strings.Join(actions, " ")))
+	})
+}
+
 // execute runs a command in a new bubble. If snapshot is not nil, it is called after each mutation with a function
 // that returns the session which a kill at that moment would leave.
 func (s *session) execute(t *testing.T, c command, at interruption, snapshot func(n int, killed func() *session)) *run {
 	setUp()
+	defer watchdog(t.Name(), s.actions).Stop()
 	r := &run{session: s, terminal: &terminal{}, dir: s.project.write(t, s.file), interrupted: map[string]int{}}
 	defer os.RemoveAll(r.dir)
 	var killed *session
