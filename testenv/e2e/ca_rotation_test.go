@@ -61,6 +61,8 @@ func testCARotation_ResumesAfterKill(t *testing.T) {
 			t.Errorf("%s: got rejected connections between nodes, want none:\n%s", m.Name, failed)
 		}
 	}
+	// Another client's deletion would leave the topic's settings in the metadata log, and the next scenario would warn of them.
+	c.mustOps(t, 0, "topic", "delete", load.topic, "--yes")
 	c.wantSettled(t)
 }
 
