@@ -60,7 +60,8 @@ func testCommands_DoNotHangOnPausedMachine(t *testing.T) {
 	})
 	dir := t.TempDir()
 	runBounded(t, p, []boundedCommand{
-		{[]string{"status"}, 10, 8*time.Second + slack, []string{"172.30.78.11  reachable", "172.30.78.13  unreachable: machine weir-3", "missing or not running: machine weir-3, "}},
+		// status queries each machine only once, and must not mistake a busy machine for the paused one.
+		{[]string{"status", "--slow", busyHost}, 10, 8*time.Second + slack, []string{"172.30.78.11  reachable", "172.30.78.13  unreachable: machine weir-3", "missing or not running: machine weir-3, "}},
 		{[]string{"verify"}, 10, 30*time.Second + slack, []string{"machine weir-3 (172.30.78.13:22)", "container is paused", "caused by unreachable machines: weir-3"}},
 		{[]string{"logs", "-n", "2"}, 1, 10*time.Second + slack, []string{"weir-1 weir-", "weir-2 weir-", "machine weir-3 (172.30.78.13:22)"}},
 		{[]string{"exec", "--", "hostname"}, 1, 10*time.Second + slack, []string{"== weir-1\nweir-1\n", "== weir-2\nweir-2\n", "== weir-3: machine weir-3 (172.30.78.13:22)"}},
