@@ -13,7 +13,7 @@ func TestCommands_DoNotHangOnDeadBroker_Soak(t *testing.T) {
 	inside(t, "weir-2", "systemctl", "kill", "--signal=KILL", "weir-kafka.service")
 	dir := t.TempDir()
 	runBounded(t, p, []boundedCommand{
-		{[]string{"status"}, 10, 8*time.Second + slack, []string{"172.30.78.12  reachable", "broker 1 on weir-2"}},
+		{[]string{"status", "--slow", busyHost}, 10, 8*time.Second + slack, []string{"172.30.78.12  reachable", "broker 1 on weir-2"}},
 		{[]string{"logs", "--service", "kafka", "-n", "3"}, 0, 10*time.Second + slack, []string{"weir-1 weir-kafka:", "weir-2 weir-kafka:"}},
 		{[]string{"verify", "--only", "machines"}, 10, 30*time.Second + slack, []string{"weir-2"}},
 		{[]string{"doctor"}, 10, 15*time.Second + slack, []string{"responding; cluster id ", "weir-kafka.service on weir-2"}},
