@@ -12,8 +12,8 @@ import (
 	"weir/provision/remote/timeout"
 )
 
-// reconnectPause is the retry interval while another goroutine opens a connection.
-const reconnectPause = 20 * time.Millisecond
+// retryPause is the retry interval while another goroutine opens a connection, or a new leader takes over.
+const retryPause = 50 * time.Millisecond
 
 // sharedClient is the client that a session's goroutines share.
 //
@@ -24,16 +24,24 @@ type sharedClient struct {
 	session context.Context
 }
 
-// GetOffset retries after these errors. Sarama's consumers also call it before their first fetch.
+// GetOffset retries after these errors and after a leader change, for up to kafkaTimeout. Sarama's consumers also call it
+// before their first fetch.
 func (c sharedClient) GetOffset(topic string, partition int32, at int64) (int64, error) {
 	ctx, cancel := timeout.Limit(c.session, kafkaTimeout)
 	defer cancel()
 	for {
 		offset, err := c.Client.GetOffset(topic, partition, at)
-		if !c.lostRace(err, topic, partition) || timeout.Pause(ctx, reconnectPause) != nil {
+		retriable := LeaderChanged(err) || c.lostRace(err, topic, partition)
+		if !retriable || timeout.Pause(ctx, retryPause) != nil {
 			return offset, err
 		}
 	}
+}
+
+// LeaderChanged reports whether a ListOffsets request failed because of a recent election. A new leader refuses the request
+// until its high watermark has reached the start of its epoch (KIP-207).
+func LeaderChanged(err error) bool {
+	return errors.Is(err, sarama.ErrNotLeaderForPartition) || errors.Is(err, sarama.ErrOffsetNotAvailable)
 }
 
 func (c sharedClient) lostRace(err error, topic string, partition int32) bool {

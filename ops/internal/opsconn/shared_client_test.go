@@ -91,3 +91,37 @@ func TestClient_GetOffsetRetriesOnlyIfPartitionHasLeader(t *testing.T) {
 		}
 	})
 }
+
+// refusingClient returns an error until a given time.
+type refusingClient struct {
+	sarama.Client
+	err   error
+	until time.Time
+}
+
+func (c refusingClient) GetOffset(string, int32, int64) (int64, error) {
+	if time.Now().Before(c.until) {
+		return -1, c.err
+	}
+	return 40, nil
+}
+
+func TestClient_GetOffsetWaitsForNewLeader(t *testing.T) {
+	for _, c := range []struct {
+		err, want   error
+		lasts, wait time.Duration
+	}{
+		{sarama.ErrOffsetNotAvailable, nil, time.Second, time.Second},
+		{sarama.ErrNotLeaderForPartition, nil, time.Second, time.Second},
+		{sarama.ErrOffsetNotAvailable, sarama.ErrOffsetNotAvailable, time.Hour, kafkaTimeout},
+		{sarama.ErrTopicAuthorizationFailed, sarama.ErrTopicAuthorizationFailed, time.Second, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			began := time.Now()
+			client := sharedClient{refusingClient{err: c.err, until: began.Add(c.lasts)}, t.Context()}
+			if _, err := client.GetOffset("orders", 0, sarama.OffsetNewest); !errors.Is(err, c.want) || time.Since(began) != c.wait {
+				t.Errorf("%v for %s: got %v after %s, want %v after %s", c.err, c.lasts, err, time.Since(began), c.want, c.wait)
+			}
+		})
+	}
+}

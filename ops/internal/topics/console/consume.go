@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -105,19 +106,33 @@ func (r *reader) open(ctx context.Context, client sarama.Client, consumer sarama
 		partitions = r.Partitions
 	}
 	events := make(chan event)
+	states, errs := r.beginAll(ctx, client, partitions)
 	r.lastAny = time.Now()
-	for _, p := range partitions {
-		one, err := timeout.Bounded(ctx, func() (*partitionState, error) { return r.begin(client, p) })
+	for i, p := range partitions {
+		one, err := states[i], errs[i]
 		if err != nil {
 			// Keep reading the other partitions. The final error reports this one.
 			r.partitions[p] = &partitionState{end: noEnd, last: time.Now(), stopped: true}
 			r.fail(p, err)
 			continue
 		}
-		r.partitions[p] = one
+		one.last, r.partitions[p] = time.Now(), one
 		go follow(ctx, client, consumer, records.Range{Topic: r.Topic, Partition: p, From: one.next, To: one.end}, events)
 	}
 	return events, nil
+}
+
+// beginAll calls begin for all partitions concurrently, because each call can wait for a new leader.
+func (r *reader) beginAll(ctx context.Context, client sarama.Client, partitions []int32) ([]*partitionState, []error) {
+	states, errs := make([]*partitionState, len(partitions)), make([]error, len(partitions))
+	var wg sync.WaitGroup
+	for i, p := range partitions {
+		wg.Go(func() {
+			states[i], errs[i] = timeout.Bounded(ctx, func() (*partitionState, error) { return r.begin(client, p) })
+		})
+	}
+	wg.Wait()
+	return states, errs
 }
 
 // begin determines the start and end offsets for a partition.
@@ -140,7 +155,7 @@ func (r *reader) begin(client sarama.Client, p int32) (*partitionState, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &partitionState{next: from, end: end, last: time.Now()}, nil
+	return &partitionState{next: from, end: end}, nil
 }
 
 // offset returns the start offset for a partition with the offset range [first, end). at is the offset for

@@ -2,10 +2,13 @@ package console
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/IBM/sarama"
 
 	"weir/jobs/fetch/fetchtest"
 	"weir/ops/internal/topics/records/recordstest"
@@ -36,6 +39,7 @@ func TestConsume_ToEndReadsAllOrFails(t *testing.T) {
 		err     string
 	}{
 		{"a broker that pauses for 2.6 s", recordstest.Log{Batches: all, End: 900, Pause: 2600 * time.Millisecond, PauseAt: 300}, 0, 0, 900, ""},
+		{"a new leader that catches up within 2 s", recordstest.Log{Batches: all, End: 900, CatchUp: 2 * time.Second}, 0, time.Second, 900, ""},
 		{"an output that is read slowly", recordstest.Log{Batches: all, End: 900}, 600 * time.Millisecond, 500 * time.Millisecond, 900, ""},
 		{"an open transaction", recordstest.Log{Batches: append(recordstest.Values(7, 100), hidden), End: 900, Stable: 700}, 0, time.Second, 700,
 			"no records received for 1s: 700 records read; incomplete partitions: t-0 from offset 700 to 900 (an open transaction at offset 700 blocks reading the remaining 200 offsets)"},
@@ -58,4 +62,23 @@ func TestConsume_ToEndReadsAllOrFails(t *testing.T) {
 			})
 		})
 	}
+}
+
+// electedClient is a client of partitions whose new leaders never catch up.
+type electedClient struct{ sarama.Client }
+
+func (electedClient) GetOffset(string, int32, int64) (int64, error) {
+	time.Sleep(3 * time.Second)
+	return -1, sarama.ErrOffsetNotAvailable
+}
+
+func TestReader_WaitsForAllLeadersConcurrently(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		_, errs := new(reader).beginAll(t.Context(), electedClient{}, []int32{0, 1, 2})
+		want := slices.Repeat([]error{sarama.ErrOffsetNotAvailable}, 3)
+		if took := time.Since(began); !slices.Equal(errs, want) || took != 3*time.Second {
+			t.Errorf("got %v after %s, want %v after 3s", errs, took, want)
+		}
+	})
 }

@@ -2,7 +2,6 @@ package topic
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -46,8 +45,7 @@ const (
 func followLeaders(ctx context.Context, view cluster.View, refresh func(context.Context) (cluster.View, error), read func(cluster.View) error) {
 	for deadline := time.Now().Add(timeout.Scaled(ctx, leaderChangeTimeout)); ; {
 		err := read(view)
-		changed := errors.Is(err, sarama.ErrNotLeaderForPartition) || errors.Is(err, sarama.ErrOffsetNotAvailable)
-		if !changed || time.Now().After(deadline) || timeout.Pause(ctx, leaderChangePause) != nil {
+		if !opsconn.LeaderChanged(err) || time.Now().After(deadline) || timeout.Pause(ctx, leaderChangePause) != nil {
 			return
 		}
 		if view, err = refresh(ctx); err != nil {

@@ -29,6 +29,8 @@ type Log struct {
 	// disables the pause.
 	Pause   time.Duration
 	PauseAt int64
+	// CatchUp is how long after its start the broker refuses to return the end offset, like a new leader.
+	CatchUp time.Duration
 }
 
 // Values returns the given number of batches, each with the given number of records, starting at offset 0. Each
@@ -47,8 +49,9 @@ func Values(batches, records int) (all []fetchtest.Batch) {
 // broker is a fake broker that leads the partition.
 type broker struct {
 	Log
-	host string
-	port int
+	host    string
+	port    int
+	started time.Time
 	// pause has an element while the broker is paused. Waiting for a mutex would stop the clock of a synctest bubble.
 	pause chan struct{}
 }
@@ -77,7 +80,7 @@ func start(t *testing.T, l Log, listener net.Listener, host string, port int) {
 	if l.Stable == 0 {
 		l.Stable = l.End
 	}
-	b := &broker{Log: l, host: host, port: port, pause: make(chan struct{}, 1)}
+	b := &broker{Log: l, host: host, port: port, started: time.Now(), pause: make(chan struct{}, 1)}
 	var wg sync.WaitGroup
 	var open sync.Map
 	t.Cleanup(func() {

@@ -5,6 +5,8 @@ import (
 	"io"
 	"net"
 	"time"
+
+	"github.com/IBM/sarama"
 )
 
 // The supported API keys and the version offered for each. See the Kafka protocol guide.
@@ -102,12 +104,14 @@ func (b *broker) offsets(a []byte, r request) []byte {
 	r.int32()
 	r.int32()
 	const newest = -1
-	offset := int64(0)
+	offset, code := int64(0), sarama.ErrNoError
 	if r.int64() == newest {
-		offset = b.End
+		if offset = b.End; time.Since(b.started) < b.CatchUp {
+			offset, code = -1, sarama.ErrOffsetNotAvailable
+		}
 	}
 	a = partition(a)
-	a = be.AppendUint64(be.AppendUint16(a, 0), 0) // no error, no timestamp
+	a = be.AppendUint64(be.AppendUint16(a, uint16(code)), 0) // no timestamp
 	return be.AppendUint64(a, uint64(offset))
 }
 
