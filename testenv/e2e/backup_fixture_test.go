@@ -66,7 +66,7 @@ func (c backupCluster) client(t *testing.T, user string, change func(*sarama.Con
 	config.Net.TLS.Enable, config.Net.TLS.Config = true, userTLSConfig(t, c.ca(t), user, time.Now())
 	config.Producer.Return.Successes, config.Producer.RequiredAcks, config.Producer.Partitioner = true, sarama.WaitForAll, sarama.NewManualPartitioner
 	change(config)
-	client, err := sarama.NewClient([]string{c.network + ".11:9094"}, config)
+	client, err := newReadingClient([]string{c.network + ".11:9094"}, config)
 	if err != nil {
 		t.Fatal(err)
 	}

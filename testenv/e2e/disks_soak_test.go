@@ -227,10 +227,9 @@ func (c disksCluster) produce(t *testing.T, topic string, records int) {
 // wantAllRecords consumes every acknowledged record, and compares the replicas of orders on the three disks.
 func (c disksCluster) wantAllRecords(t *testing.T) {
 	t.Helper()
-	consumer, err := sarama.NewConsumer(c.brokers, loadConfig())
-	if err != nil {
-		t.Fatal(err)
-	}
+	client := must(newReadingClient(c.brokers, loadConfig()))(t)
+	defer client.Close()
+	consumer := must(sarama.NewConsumerFromClient(client))(t)
 	defer consumer.Close()
 	for topic, want := range c.written {
 		partition, err := consumer.ConsumePartition(topic, 0, sarama.OffsetOldest)

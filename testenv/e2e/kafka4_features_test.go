@@ -16,7 +16,7 @@ import (
 // testKafka4Features checks how ops handles classic, share and streams groups, records that were deleted before
 // a group consumed them, and a cleanup.policy with a duplicate value.
 func testKafka4Features(t *testing.T, p project, h existingCluster) {
-	client, err := sarama.NewClient(h.brokers, loadConfig())
+	client, err := newReadingClient(h.brokers, loadConfig())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -61,10 +61,14 @@ func (l *ledger) check(t *testing.T) {
 	t.Helper()
 	l.mustWrite(t)
 	found, _, err := l.read(t.Context())
+	if err != nil {
+		t.Errorf("%s: cannot read back the %d acknowledged records: %v", l.topic, len(l.acked), err)
+		return
+	}
 	missing := slices.DeleteFunc(slices.Clone(l.acked), func(n int) bool { return found[n] > 0 })
 	t.Logf("%s: read back %d of %d acknowledged records", l.topic, len(l.acked)-len(missing), len(l.acked))
-	if err != nil || len(missing) > 0 {
-		t.Errorf("%s: %d acknowledged records are missing: %v", l.topic, len(missing), err)
+	if len(missing) > 0 {
+		t.Errorf("%s: got %d missing acknowledged records, want none", l.topic, len(missing))
 	}
 }
 

@@ -209,7 +209,7 @@ func (l *load) finish(t *testing.T) {
 func (l *load) read(ctx context.Context) (found map[int]int, disordered int, err error) {
 	ctx, cancel := context.WithTimeout(ctx, loadTimeout)
 	defer cancel()
-	client, err := sarama.NewClient(l.brokers, l.config)
+	client, err := newReadingClient(l.brokers, l.config)
 	if err != nil {
 		return nil, 0, err
 	}

@@ -46,7 +46,7 @@ func check(t *testing.T, err error) {
 func newKafkaEnd(t *testing.T, address string, login *adminapi.Login) kafkaEnd {
 	e := kafkaEnd{shopClient: newShopClient(t, address, login)}
 	e.config.Producer.Partitioner, e.config.Producer.MaxMessageBytes = sarama.NewManualPartitioner, 8<<20
-	e.client = must(sarama.NewClient(e.brokers, e.config))(t)
+	e.client = must(newReadingClient(e.brokers, e.config))(t)
 	e.admin = must(sarama.NewClusterAdminFromClient(e.client))(t)
 	t.Cleanup(func() { _ = e.admin.Close() })
 	return e

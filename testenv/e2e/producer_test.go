@@ -36,7 +36,7 @@ func newFloodTopic(t *testing.T, topic string) *floodTopic {
 	cluster(t)
 	config := loadConfig()
 	config.Consumer.IsolationLevel = sarama.ReadCommitted
-	client, err := sarama.NewClient(brokers, config)
+	client, err := newReadingClient(brokers, config)
 	if err != nil {
 		t.Fatal(err)
 	}

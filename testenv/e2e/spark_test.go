@@ -171,7 +171,7 @@ func (s *spark) begin(t *testing.T) {
 
 func (s *spark) connect(t *testing.T, broker string, config *sarama.Config) {
 	t.Helper()
-	client, err := sarama.NewClient([]string{broker}, config)
+	client, err := newReadingClient([]string{broker}, config)
 	if err != nil {
 		t.Fatal(err)
 	}

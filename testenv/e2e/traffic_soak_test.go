@@ -231,7 +231,7 @@ func TestTraffic_BalancesSkewedLoad_Soak(t *testing.T) {
 	ops(t, 0, "topic", "create", "spare", "--partitions", "1", "--yes")
 	config, bootstrap := loadConfig(), []string{trafficNet + "11:9092", trafficNet + "12:9092"}
 	config.Producer.Partitioner, config.Metadata.Retry.Max = sarama.NewManualPartitioner, leaderRetries
-	client, err := sarama.NewClient(bootstrap, config)
+	client, err := newReadingClient(bootstrap, config)
 	if err != nil {
 		t.Fatal(err)
 	}
