@@ -12,8 +12,8 @@ import (
 // high watermark has reached the start of its epoch (KIP-207).
 var electionErrors = []error{sarama.ErrLeaderNotAvailable, sarama.ErrNotLeaderForPartition, sarama.ErrOffsetNotAvailable}
 
-// readingClient waits for a new leader, as Kafka's Java consumer does. A test cannot rule out an election, because the controller
-// restores the preferred leaders on its own schedule.
+// readingClient waits for a new leader. A test cannot rule out an election, because the controller restores the preferred
+// leaders on its own schedule.
 type readingClient struct{ sarama.Client }
 
 // newReadingClient returns the client for tests that read offsets or records.
