@@ -27,6 +27,10 @@ func (m *mirrorLab) accidents(t *testing.T) {
 		m.createAccidentTopics(t, written)
 		m.next.up(t, 0, m.with(m.all()))
 		m.awaitSafe(t)
+		// The group falls behind only now. While MirrorMaker copies a backlog, it can drop all but a partition's last offset
+		// sync, and cannot translate an offset before that (OffsetSyncWriter.maybeQueueOffsetSyncs).
+		m.source.send(t, at(written, keyed(numbers("m-accounts", 2001, 3000))))
+		m.awaitSafe(t)
 		wantAll(t, m.next.mustOps(t, 1, "connector", "reset", "mirror.old.topics", "--yes").all(), "mirror recopy")
 		status(t, 0)
 		wantAll(t, m.next.mustOps(t, 0, "mirror", "verify", "--resume-file", resumeFile).stdout, "equal (resumed)")
@@ -71,7 +75,8 @@ func (m *mirrorLab) createAccidentTopics(t *testing.T, written time.Time) {
 	m.source.create(t, "m-doubled", 1)
 	m.source.create(t, "m-limited", 1, "retention.bytes=1000000000")
 	m.source.create(t, "m-full", 1, "retention.bytes=1000")
-	for _, topic := range []string{"m-accounts", "m-local", "m-doubled", "m-limited", "m-full"} {
+	m.source.send(t, at(written, keyed(numbers("m-accounts", 1, 2000))))
+	for _, topic := range []string{"m-local", "m-doubled", "m-limited", "m-full"} {
 		m.source.send(t, at(written, keyed(numbers(topic, 1, 3000))))
 	}
 	m.source.create(t, "m-prices", 1, "cleanup.policy=compact")
