@@ -44,7 +44,7 @@ slowest = echo "slowest tests:" && cat $(1:%=bin/times/%.json) | $(GOTESTSUM) to
 delete = $(if $(DELETE_DATA),$(if $(filter $(STACK),$(DELETE_DATA)),--yes-delete-data,\
   $(error DELETE_DATA is "$(DELETE_DATA)"; to delete the data of stack $(STACK), set DELETE_DATA=$(STACK))))
 
-.PHONY: help build programs jobs prepare build-prefetch prefetch spark generate up env down test unit check shellcheck race stress simulate apidiff actionlint vulncheck install sdks package samples bench clean
+.PHONY: help build programs jobs prepare build-prefetch prefetch spark generate up env down test unit check style shellcheck race stress simulate apidiff actionlint vulncheck install sdks package samples bench clean
 
 help: ## list the targets
 	@sed -n 's/^\([a-z0-9]*\):.*## /\1\t/p' $(MAKEFILE_LIST) | expand -t 10
@@ -111,13 +111,19 @@ env: ## prepare the stack for the Pulumi CLI, and print its variables; use it as
 down: programs ## remove the stack and its resources (YES=1 skips the prompt; DELETE_DATA=<stack> skips it and allows data deletion)
 	@bin/ops down --stack $(STACK) $(if $(YES),--yes) $(delete)
 
-check: shellcheck ## run the linters: formatting, vet, staticcheck, ShellCheck and the import rules
+check: style shellcheck ## run the linters: formatting, style, vet, staticcheck, ShellCheck and the import rules
 	@files=$$(gofmt -l .); test -z "$$files" || { echo "unformatted files; run gofmt -w on:" $$files >&2; exit 1; }
 	go vet -tags soak,integration ./...
 	$(LINT) honnef.co/go/tools/cmd/staticcheck -tags soak,integration $$(go list -tags integration ./... | grep -v '^weir/infra/weir') # infra/weir is generated
 	go build -C .ci/tools/lint -o ../../../bin/imports ./imports && GOFLAGS="$(GOFLAGS) -tags=soak" bin/imports ./...
 	cd .ci/tools/lint && go test -count 1 ./... # the test cache ignores changes outside that module
 	go test -C .ci/tools/package $(QUICK) ./sbom
+
+# The style rules apply to the lines that have changed since this commit. Unlike RELEASED, it never moves.
+STYLE_BASE := ed8e3c83a1242b21617335ffc0d44a8a39fe6e80
+style: ## check the width and the statements of changed Go lines; needs the full Git history
+	@go build -C .ci/tools/lint -o ../../../bin/style ./style
+	@bin/style $(STYLE_BASE)
 
 # Scripts without a shebang are sent to /bin/sh. The ones that start servers must keep their bytes, because a change would restart
 # brokers, so they cannot have directives for the variables that they share with other files, or for word splitting.
@@ -234,7 +240,7 @@ samples: fixtures ## rewrite the output samples and pictures of the README and t
 	go test $(QUICK) -tags soak -count 1 -v -timeout 20m -run 'RealCluster|NewClone' ./testenv/samples -update
 
 clean: ## remove build output, but keep stacks and their state
-	rm -rf bin/ops bin/pulumi-resource-weir bin/infra bin/jobs bin/bench bin/days bin/imports bin/apidiff bin/prefetch bin/sdkgen bin/e2e.test bin/times coverage.out
+	rm -rf bin/ops bin/pulumi-resource-weir bin/infra bin/jobs bin/bench bin/days bin/imports bin/style bin/apidiff bin/prefetch bin/sdkgen bin/e2e.test bin/times coverage.out
 
 .PHONY: setup
 setup:

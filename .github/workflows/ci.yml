@@ -30,7 +30,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
         with:
-          fetch-depth: 0 # apidiff needs the released commit
+          fetch-depth: 0 # check and apidiff compare with earlier commits
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:

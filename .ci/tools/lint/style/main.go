@@ -1,0 +1,59 @@
+// Style checks the Go lines below the working directory that have changed since a commit, including uncommitted and
+// untracked files. CONTRIBUTING.md describes the rules.
+//
+//	style COMMIT
+//
+// It only parses the changed files, so it needs no build. Existing linters cover little of this: lll counts string
+// literals, and go-critic's initClause accepts any assignment and needs type information.
+package main
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+)
+
+func main() {
+	if len(os.Args) != 2 {
+		fmt.Fprintln(os.Stderr, "usage: style COMMIT")
+		os.Exit(2)
+	}
+	problems, err := check(".", os.Args[1])
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "style:", err)
+		os.Exit(2)
+	}
+	for _, problem := range problems {
+		fmt.Fprintln(os.Stderr, problem)
+	}
+	if len(problems) > 0 {
+		os.Exit(1)
+	}
+}
+
+// check returns the violations in the lines below root that have changed since base, ordered by file and line.
+func check(root, base string) ([]string, error) {
+	changes, err := changedFiles(root, base)
+	if err != nil {
+		return nil, err
+	}
+	var problems []string
+	for _, path := range slices.Sorted(maps.Keys(changes)) {
+		source, err := os.ReadFile(filepath.Join(root, path))
+		if err != nil {
+			return nil, err
+		}
+		found, err := violations(path, source)
+		if err != nil {
+			return nil, err
+		}
+		for _, v := range found {
+			if slices.ContainsFunc(v.lines, changes[path].contains) {
+				problems = append(problems, fmt.Sprintf("%s:%d: %s", path, v.lines[0], v.message))
+			}
+		}
+	}
+	return problems, nil
+}
