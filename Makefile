@@ -159,7 +159,7 @@ stress: setup ## repeat the unit tests that use goroutines or timers while four 
 
 # The latest release, and the packages that must stay source compatible with it. Programs import the EXPOSED packages
 # of provision to name the types in the public signatures, so those packages keep their paths and those types.
-RELEASED := 100c3350d9c9c7d1df221d59109fe4a8b545a83d
+RELEASED := ed8e3c83a1242b21617335ffc0d44a8a39fe6e80
 PUBLIC   := infra/weir infra/stack ops/testcluster testenv jobs/behavior jobs/popularity/snapshot
 EXPOSED  := hdfs inventory kafka kafka/access kafka/cluster monitoring preflight problem release remote spark zookeeper
 
