@@ -20,7 +20,7 @@ func (g *log) append(number int64) int64 {
 
 func (g *log) readInto(l *Ledger) {
 	l.Starts(g.start)
-	for at, end := l.Unread(); at < end && at < int64(len(g.numbers)); at++ {
+	for at, end := l.Unread(l.Checkpoint()); at < end && at < int64(len(g.numbers)); at++ {
 		l.Read(at, g.numbers[at])
 	}
 }
@@ -94,7 +94,7 @@ func TestLedger_Tally(t *testing.T) {
 			test.happens(&g, &l)
 			l.Rewind()
 			g.readInto(&l)
-			if got := l.Tally(); !reflect.DeepEqual(got, test.want) {
+			if got := l.Tally(l.Checkpoint()); !reflect.DeepEqual(got, test.want) {
 				t.Errorf("log %v from %d: got %+v, want %+v", g.numbers, g.start, got, test.want)
 			}
 		})
@@ -143,7 +143,7 @@ func TestLedger_TallyMatchesRandomLog(t *testing.T) {
 			l.Rewind()
 		}
 		g.readInto(&l)
-		got, present, ordered, last := l.Tally(), 0, true, int64(-1)
+		got, present, ordered, last := l.Tally(l.Checkpoint()), 0, true, int64(-1)
 		for i, at := range acked {
 			if at >= g.start && at < int64(len(g.numbers)) && g.numbers[at] == int64(i+1) {
 				present++

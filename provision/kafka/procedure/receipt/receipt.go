@@ -149,6 +149,8 @@ type Ledger struct {
 	start, next, end int64
 	// failed is true if a send failed, so that the next record may go to a different leader.
 	failed bool
+	// rewinds counts the calls of Rewind.
+	rewinds int
 }
 
 // Next returns the number of the next record to send.
@@ -169,8 +171,23 @@ func (l *Ledger) Acknowledged(offset int64) {
 	l.offsets, l.present = append(l.offsets, offset), append(l.present, false)
 }
 
-// Unread returns the range of offsets [first, end) that remains to be read.
-func (l *Ledger) Unread() (first, end int64) { return l.next, max(l.next, l.end) }
+// Checkpoint identifies the records that had been acknowledged at one time.
+type Checkpoint struct {
+	sent, rewinds int
+	end           int64
+}
+
+// Checkpoint returns the records that have been acknowledged so far.
+func (l *Ledger) Checkpoint() Checkpoint {
+	return Checkpoint{sent: len(l.offsets), rewinds: l.rewinds, end: l.end}
+}
+
+// Rewound reports whether the ledger has been rewound since a checkpoint. The log may then have been truncated, so the
+// checkpoint is invalid, as are any records that were fetched for it.
+func (l *Ledger) Rewound(c Checkpoint) bool { return l.rewinds != c.rewinds }
+
+// Unread returns the range of offsets [first, end) that remains to be read for the records of a checkpoint.
+func (l *Ledger) Unread(c Checkpoint) (first, end int64) { return l.next, max(l.next, c.end) }
 
 // Read registers a record found in the log. Records must be read in offset order, within the range returned by
 // Unread.
@@ -204,14 +221,15 @@ func (l *Ledger) Starts(offset int64) {
 func (l *Ledger) Rewind() {
 	l.next, l.duplicates = l.start, nil
 	clear(l.present)
+	l.rewinds++
 }
 
-// Tally counts the records. Unread records count as lost, so the caller must first read the whole range
-// returned by Unread.
-func (l *Ledger) Tally() Tally {
-	t := Tally{Sent: len(l.offsets), Duplicates: len(l.duplicates), Ordered: true}
+// Tally counts the records of a checkpoint. Unread records count as lost, so the caller must first read the whole
+// range returned by Unread.
+func (l *Ledger) Tally(c Checkpoint) Tally {
+	t := Tally{Sent: c.sent, Duplicates: len(l.duplicates), Ordered: true}
 	last := int64(-1)
-	for i, at := range l.offsets {
+	for i, at := range l.offsets[:c.sent] {
 		if !l.present[i] {
 			t.miss(int64(i+1), at)
 			continue

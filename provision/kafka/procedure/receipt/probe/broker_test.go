@@ -25,6 +25,8 @@ type fakeBroker struct {
 	uncommitted   int64 // the number of records above the high watermark
 	dropResponses int   // the number of produce responses to drop
 	sessions      []net.Conn
+	// duringFetch, if set, is called between reading the log for a fetch and sending the response.
+	duringFetch func()
 }
 
 func startFakeBroker(t *testing.T) *fakeBroker {
@@ -91,6 +93,12 @@ func (k *fakeBroker) serve(conn net.Conn) error {
 	resp := k.handle(request)
 	if resp == nil {
 		return io.EOF
+	}
+	k.mu.Lock()
+	duringFetch := k.duringFetch
+	k.mu.Unlock()
+	if _, fetches := request.(*kmsg.FetchRequest); fetches && duringFetch != nil {
+		duringFetch()
 	}
 	body := resp.AppendTo(append(make([]byte, 4), text[4:8]...))
 	binary.BigEndian.PutUint32(body, uint32(len(body)-4))

@@ -28,6 +28,9 @@ type lane struct {
 	// waiters receives a channel from each health gate that wants a new record. The channel is closed once that
 	// record is acknowledged.
 	waiters chan chan struct{}
+	// reader is the connection for fetches, or nil. A broker handles the requests of a connection in turn, so on the
+	// client's connection, fetches would wait for the writes, and add to their latency. Only verify uses it.
+	reader *sarama.Broker
 
 	mu      sync.Mutex
 	ledger  receipt.Ledger
@@ -50,10 +53,22 @@ func (l *lane) write(ctx context.Context, pace time.Duration) {
 			return
 		case waiter = <-l.waiters:
 		case <-next.C:
+			waiter = l.pendingWaiter()
 		}
 		if l.send(ctx) && waiter != nil {
 			close(waiter)
 		}
+	}
+}
+
+// pendingWaiter returns a waiting health gate, or nil. If a send takes longer than the pace, a tick is always due,
+// and must not delay the gate.
+func (l *lane) pendingWaiter() chan struct{} {
+	select {
+	case waiter := <-l.waiters:
+		return waiter
+	default:
+		return nil
 	}
 }
 
@@ -105,7 +120,8 @@ func (l *lane) begin(ctx context.Context, records int) error {
 		return err
 	}
 	l.reset()
-	for end := time.Now().Add(baselineTimeout); records > 0 && err == nil && time.Now().Before(end); records-- {
+	end := time.Now().Add(timeout.Scaled(ctx, baselineTimeout))
+	for ; records > 0 && err == nil && time.Now().Before(end); records-- {
 		err = l.awaitAck(ctx)
 	}
 	l.before = l.reset()
@@ -169,20 +185,27 @@ func (l *lane) outOfSyncHint(why error) string {
 
 func (l *lane) String() string { return fmt.Sprintf("partition %s-%d", l.topic, l.id) }
 
-// verify reads the remaining records and returns an error if any acknowledged record is missing.
+// verify returns an error if a record that was acknowledged before the call is missing. It leaves later records to
+// the next call, because over a slow link, one is acknowledged during every fetch.
 func (l *lane) verify(ctx context.Context) error {
+	l.mu.Lock()
+	goal := l.ledger.Checkpoint()
+	l.mu.Unlock()
 	for {
 		l.mu.Lock()
-		first, end := l.ledger.Unread()
+		if l.ledger.Rewound(goal) {
+			goal = l.ledger.Checkpoint()
+		}
+		first, end := l.ledger.Unread(goal)
 		if first >= end {
 			defer l.mu.Unlock()
-			return l.checkTally(l.ledger.Tally())
+			return l.checkTally(l.ledger.Tally(goal))
 		}
 		l.mu.Unlock()
 		if err := ctx.Err(); err != nil {
 			return fmt.Errorf("did not finish reading %s: %w", l, context.Cause(ctx))
 		}
-		if err := l.read(ctx, first, end); err != nil {
+		if err := l.read(goal, first, end); err != nil {
 			return fmt.Errorf("cannot read %s from offset %d: %w", l, first, err)
 		}
 	}

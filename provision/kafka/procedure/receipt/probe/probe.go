@@ -179,7 +179,7 @@ func (p *Probe) now() receipt.Pause {
 }
 
 // Holds is the health gate after each batch. It checks that every partition accepts a new record, and that
-// all acknowledged records are present and in order. Missing records are a permanent error.
+// all records up to that one are present and in order. Missing records are a permanent error.
 func (p *Probe) Holds(ctx context.Context) error {
 	if p.client == nil {
 		return nil
@@ -218,6 +218,7 @@ func (p *Probe) finish(ctx context.Context) (*receipt.Receipt, error) {
 	p.stop()
 	p.ended.Wait()
 	err := parallel.Each(p.lanes, func(l *lane) error {
+		defer l.closeReader()
 		l.ledger.Rewind()
 		return rollout.Wait(ctx, timeout.Scaled(ctx, endTimeout), l.verify, func(error) {
 			_ = l.client.RefreshMetadata(l.topic) // leadership moves back to the preferred replicas at the end of a change
@@ -229,7 +230,7 @@ func (p *Probe) finish(ctx context.Context) (*receipt.Receipt, error) {
 	var before, during []time.Duration
 	for _, l := range p.lanes {
 		before, during = append(before, l.before...), append(during, l.during...)
-		r.Add(l.ledger.Tally())
+		r.Add(l.ledger.Tally(l.ledger.Checkpoint()))
 		if l.longest.Seconds > r.Pause.Seconds {
 			r.Pause = l.longest
 		}

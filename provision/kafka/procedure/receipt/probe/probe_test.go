@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -25,6 +26,7 @@ func watch(t *testing.T, k *fakeBroker) *Probe {
 		if p.client != nil {
 			p.stop()
 			p.ended.Wait()
+			p.lanes[0].closeReader()
 			p.client.Close()
 		}
 	})
@@ -70,6 +72,104 @@ func TestHolds_DetectsLostRecords(t *testing.T) {
 			})
 		})
 	}
+}
+
+// writeDuringFetches makes the broker acknowledge a record during every fetch, as it does over a slow link. Just before
+// that, the first fetch runs fault. It returns the number of fetches so far.
+func writeDuringFetches(t *testing.T, k *fakeBroker, p *Probe, fault func(*fakeBroker)) *atomic.Int32 {
+	const maxFetches = 20 // ends a check that follows the writes
+	fetches := &atomic.Int32{}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.duringFetch = func() {
+		n := fetches.Add(1)
+		if n == 1 {
+			k.mu.Lock()
+			fault(k)
+			k.mu.Unlock()
+		}
+		if n > maxFetches {
+			return
+		}
+		if err := p.lanes[0].awaitAck(t.Context()); err != nil {
+			t.Errorf("write during fetch %d: %v", n, err)
+		}
+	}
+	return fetches
+}
+
+func TestHolds_ReadsOnlyToEndSeenOnEntry(t *testing.T) {
+	for _, c := range []struct {
+		name       string
+		fault      func(*fakeBroker)
+		maxFetches int32 // a fetch returns 7 of about 21 records, and a fault makes the check start over
+		lost       int
+	}{
+		{"nothing is lost", func(*fakeBroker) {}, 1, 0},
+		{"a response is lost", func(k *fakeBroker) { k.dropResponses = 1 }, 5, 0},
+		{"the log is truncated", func(k *fakeBroker) { k.log = k.log[:10] }, 3, 11},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				k := startFakeBroker(t)
+				p := watch(t, k)
+				fetches := writeDuringFetches(t, k, p, c.fault)
+				err := p.Holds(t.Context())
+				missing := 0
+				if lost, found := errors.AsType[*LostError](err); found {
+					missing = lost.Sent - lost.Present
+				} else if err != nil {
+					t.Fatal(err)
+				}
+				if missing != c.lost || fetches.Load() > c.maxFetches {
+					t.Errorf("got %d lost records after %d fetches, want %d after at most %d",
+						missing, fetches.Load(), c.lost, c.maxFetches)
+				}
+				k.mu.Lock()
+				k.duringFetch = nil
+				k.mu.Unlock()
+				r, _ := p.finish(t.Context())
+				if want := 21 + int(fetches.Load()); r.Sent < want || r.Sent-r.There != c.lost || r.Unread != "" {
+					t.Errorf("got the receipt %+v, want at least %d records, of which %d are lost", r, want, c.lost)
+				}
+			})
+		})
+	}
+}
+
+// The rewind leaves the first unread offset at 0, so only the count of rewinds shows that the response is stale.
+func TestVerify_DiscardsFetchFromBeforeTruncation(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k := startFakeBroker(t)
+		p := watch(t, k)
+		l := p.lanes[0]
+		l.mu.Lock()
+		l.ledger.Rewind()
+		l.mu.Unlock()
+		writeDuringFetches(t, k, p, func(k *fakeBroker) {
+			k.log = k.log[:3]
+			k.dropResponses = 1
+		})
+		err := l.verify(t.Context())
+		if lost, found := errors.AsType[*LostError](err); !found || lost.Sent-lost.Present != 17 {
+			t.Errorf("got %v, want 17 missing records", err)
+		}
+	})
+}
+
+func TestHolds_ReplacesBrokenConnection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k := startFakeBroker(t)
+		p := watch(t, k)
+		k.mu.Lock()
+		for _, conn := range k.sessions {
+			conn.Close()
+		}
+		k.mu.Unlock()
+		if err := p.Holds(t.Context()); err != nil {
+			t.Errorf("after a restart of the broker: got %v, want the first check to pass", err)
+		}
+	})
 }
 
 // deletions is a registry that records the deleted topics.

@@ -1,7 +1,6 @@
 package probe
 
 import (
-	"context"
 	"errors"
 	"strconv"
 	"time"
@@ -9,6 +8,7 @@ import (
 	"github.com/IBM/sarama"
 
 	"weir/provision/kafka/client/rawrequest"
+	"weir/provision/kafka/procedure/receipt"
 )
 
 // Request versions that both Kafka 3 and 4 support, and that report the log start offset (KIP-107).
@@ -19,10 +19,11 @@ const (
 	maxFetchBytes = 1 << 20
 	// fetchWait is how long the broker may wait for records to become available.
 	fetchWait = 100 * time.Millisecond
-	// ackWait is how long the leader waits for its followers. It is shorter than responseTimeout, so that the
-	// broker can report a replication timeout before the client gives up.
-	ackWait = responseTimeout * 4 / 5
 )
+
+// ackWait returns how long the leader waits for its followers. It is shorter than the client's scaled response timeout,
+// so that the broker can report a replication timeout before the client gives up.
+func (l *lane) ackWait() time.Duration { return l.client.Config().Net.ReadTimeout * 4 / 5 }
 
 // produce writes a record with acks=all and returns its offset.
 func (l *lane) produce(number int64) (int64, error) {
@@ -32,7 +33,9 @@ func (l *lane) produce(number int64) (int64, error) {
 	}
 	now := time.Now()
 	const noProducerID = -1 // no producer ID, so that retries show up as duplicates
-	request := &sarama.ProduceRequest{Version: produceVersion, RequiredAcks: sarama.WaitForAll, Timeout: int32(ackWait.Milliseconds())}
+	request := &sarama.ProduceRequest{
+		Version: produceVersion, RequiredAcks: sarama.WaitForAll, Timeout: int32(l.ackWait().Milliseconds()),
+	}
 	request.AddBatch(l.topic, l.id, &sarama.RecordBatch{
 		Version: 2, ProducerID: noProducerID, ProducerEpoch: noProducerID, FirstSequence: noProducerID, FirstTimestamp: now, MaxTimestamp: now,
 		Records: []*sarama.Record{{Value: strconv.AppendInt(nil, number, 10)}},
@@ -54,13 +57,9 @@ func (l *lane) produce(number int64) (int64, error) {
 // errNotYet is returned while a new leader's high watermark has not reached the last acknowledged record.
 var errNotYet = errors.New("the leader's high watermark has not reached the last acknowledged record yet")
 
-// read fetches records in the range [first, end) with one request and registers them in the ledger.
-func (l *lane) read(ctx context.Context, first, end int64) error {
-	b, err := l.client.Leader(l.topic, l.id)
-	if err != nil {
-		return err
-	}
-	block, err := rawrequest.Fetch{Version: fetchVersion, Topic: l.topic, ID: l.id, Offset: first, MaxBytes: maxFetchBytes, MaxWait: fetchWait}.From(b)
+// read fetches a checkpoint's unread records [first, end) with one request and registers them in the ledger.
+func (l *lane) read(goal receipt.Checkpoint, first, end int64) error {
+	block, err := l.fetch(first)
 	if errors.Is(err, sarama.ErrOffsetOutOfRange) {
 		return l.updateLogStart(first)
 	} else if err != nil {
@@ -68,21 +67,53 @@ func (l *lane) read(ctx context.Context, first, end int64) error {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if at, _ := l.ledger.Unread(); at != first { // a failed send has reset the ledger in the meantime
+	if l.ledger.Rewound(goal) {
 		return nil
 	}
 	l.ledger.Starts(block.LogStartOffset)
 	rawrequest.Walk(block, first, func(at int64, _ *sarama.RecordBatch, r *sarama.Record) bool {
 		if at < end {
-			number, _ := strconv.ParseInt(string(r.Value), 10, 64) // an unparsable value becomes 0, which the ledger ignores
+			// An unparsable value becomes 0, which the ledger ignores.
+			number, _ := strconv.ParseInt(string(r.Value), 10, 64)
 			l.ledger.Read(at, number)
 		}
 		return at < end
 	})
-	if at, _ := l.ledger.Unread(); at == first {
+	if at, _ := l.ledger.Unread(goal); at == first {
 		return errNotYet
 	}
 	return nil
+}
+
+// fetch sends one fetch to the leader. It replaces a connection that a restart has broken since the last check, because
+// an error would make the gate repeat all its other checks.
+func (l *lane) fetch(offset int64) (*sarama.FetchResponseBlock, error) {
+	leader, err := l.client.Leader(l.topic, l.id)
+	if err != nil {
+		return nil, err
+	}
+	request := rawrequest.Fetch{
+		Version: fetchVersion, Topic: l.topic, ID: l.id, Offset: offset, MaxBytes: maxFetchBytes, MaxWait: fetchWait,
+	}
+	if l.reader != nil && l.reader.Addr() == leader.Addr() {
+		block, err := request.From(l.reader)
+		if _, responded := errors.AsType[sarama.KError](err); err == nil || responded {
+			return block, err
+		}
+	}
+	l.closeReader()
+	l.reader, err = rawrequest.Connect(l.client.Config(), leader.Addr())
+	if err != nil {
+		return nil, err
+	}
+	return request.From(l.reader)
+}
+
+func (l *lane) closeReader() {
+	if l.reader != nil {
+		_ = l.reader.Close() // no request is in flight, so an error is harmless
+		l.reader = nil
+	}
 }
 
 // updateLogStart records the log start offset if it is past the next offset to read.
