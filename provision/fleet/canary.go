@@ -47,13 +47,17 @@ func attachWitness(ctx context.Context, r *rollout.Rollout, w Canary) {
 		}
 		return before(ctx, name) // check again, because starting the canary takes a few seconds
 	}
-	r.AfterBatch = w.Holds
+	holds := func(ctx context.Context) error {
+		rollout.Announce(ctx, "the canary is writing and reading back its records")
+		return w.Holds(ctx)
+	}
+	r.AfterBatch = holds
 	if healthy := r.Healthy; healthy != nil {
 		r.Healthy = func(ctx context.Context) error { // check once more, because leadership has moved back in the meantime
 			if err := healthy(ctx); err != nil {
 				return err
 			}
-			return w.Holds(ctx)
+			return holds(ctx)
 		}
 	}
 	r.Observe = func(e rollout.Event) {

@@ -3,6 +3,7 @@ package progress
 import (
 	"context"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -52,6 +53,8 @@ type Monitor struct {
 	*Meter
 	next    time.Time
 	reports map[string]Report
+	// reason is the condition's error at the last measurement, without its figures.
+	reason string
 
 	mu     sync.Mutex
 	probes map[string]Probe
@@ -64,11 +67,18 @@ func NewMonitor(ctx context.Context, stall time.Duration) (context.Context, *Mon
 	return context.WithValue(ctx, contextKey{}, m), m
 }
 
-// Sample runs the probes if a measurement is due.
-func (m *Monitor) Sample(ctx context.Context) {
-	if time.Now().Before(m.next) {
+// figure matches a number in a message.
+var figure = regexp.MustCompile(`\d+`)
+
+// Sample runs the probes if a measurement is due. It also does so if the condition now fails for another reason than
+// when the summary was measured, because the summary may then describe an operation that has finished.
+func (m *Monitor) Sample(ctx context.Context, failure error) {
+	reason := figure.ReplaceAllString(failure.Error(), "")
+	outdated := reason != m.reason && m.Summary() != ""
+	if time.Now().Before(m.next) && !outdated {
 		return
 	}
+	m.reason = reason
 	m.mu.Lock()
 	probes := maps.Clone(m.probes)
 	m.mu.Unlock()

@@ -203,3 +203,54 @@ func TestDisplay_ExplainsHangingCheck(t *testing.T) {
 		}
 	})
 }
+
+func TestDisplay_SlowCheckReplacesPreviousReason(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		checks := 0
+		lines, _, err := displayed(t, rollout.Rollout{After: func(ctx context.Context, _ string) error {
+			checks++
+			if checks == 1 {
+				return errLagging
+			}
+			time.Sleep(10 * time.Second)
+			rollout.Announce(ctx, "reading records")
+			time.Sleep(30 * time.Second)
+			return nil
+		}})
+		want := []string{
+			"m2: wait until it is back: requests to the cluster are still in progress (3s elapsed)",
+			"m2: wait until it is back: reading records (36s elapsed)",
+			"m2: wait until it is back [40.2s]",
+		}
+		if err != nil || !slices.Equal(lines, want) {
+			t.Errorf("got %q (%v), want %q", lines, err, want)
+		}
+	})
+}
+
+func TestAwait_DropsSummaryOfFinishedOperation(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		errCanary := errors.New("the canary cannot write")
+		began := time.Now()
+		finished := func() bool { return time.Since(began) > 7*time.Second } // between two measurements
+		probe := func(context.Context) (progress.Report, error) {
+			if finished() {
+				return progress.Report{}, nil
+			}
+			work := progress.Work{Name: "log loading", Items: map[string]progress.Item{"t-0": {Total: 1}}}
+			return progress.Report{Work: []progress.Work{work}}, nil
+		}
+		condition := func(ctx context.Context) error {
+			progress.Track(ctx, "logs", probe)
+			if finished() {
+				return errCanary
+			}
+			return errLagging
+		}
+		_ = rollout.Await(t.Context(), time.Minute, condition, func(err error) {
+			if finished() && err.Error() != errCanary.Error() {
+				t.Errorf("after %s: got %q, want %q", time.Since(began), err, errCanary)
+			}
+		})
+	})
+}

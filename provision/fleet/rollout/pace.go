@@ -73,7 +73,8 @@ func (r *run) restoreLeaders(ctx context.Context, stopping []string) error {
 	}
 	emit := r.emitter("", Leaders)
 	emit(Started, nil)
-	condition, waiting := r.explainSlow(func(ctx context.Context) error { return r.RestoreLeaders(ctx, stopping) }, func(err error) { emit(Waiting, err) })
+	waiting := func(err error) { emit(Waiting, err) }
+	condition := r.explainSlow(func(ctx context.Context) error { return r.RestoreLeaders(ctx, stopping) }, waiting)
 	err := Wait(ctx, r.Timeout, condition, waiting)
 	if err != nil && ctx.Err() != nil {
 		emit(Failed, err)
@@ -112,7 +113,7 @@ func (r *run) awaitPeriod(ctx context.Context, turn Turn, pending []string, chec
 		return nil
 	}
 	err := r.step(turn.Machine, Stable, func(waiting func(error)) error {
-		condition, waiting := r.explainSlow(condition, waiting)
+		condition := r.explainSlow(condition, waiting)
 		err := Wait(ctx, maxPeriods*period+r.Timeout, condition, waiting)
 		if late, timedOut := err.(*WaitError); timedOut {
 			return hint.Wrap(&WaitError{Waited: late.Waited, Err: tooShort}, "to find the cause, run `ops doctor`")

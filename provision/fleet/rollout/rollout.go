@@ -501,7 +501,7 @@ func (r *run) gate(ctx context.Context, machine string, step Step, condition fun
 		return nil
 	}
 	err := r.step(machine, step, func(waiting func(error)) error {
-		condition, waiting := r.explainSlow(condition, waiting)
+		condition := r.explainSlow(condition, waiting)
 		return Await(ctx, r.Timeout, func(ctx context.Context) error {
 			if r.Probe != nil {
 				progress.Track(ctx, "", r.Probe)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"weir/provision/message/hint"
@@ -14,32 +15,53 @@ import (
 // slowCheck is how long one check of a gate may run before it is reported. A healthy cluster responds within milliseconds.
 const slowCheck = 3 * time.Second
 
-var errSlowCheck = errors.New("requests to the cluster are still in progress")
+// defaultActivity describes a slow check that has not called [Announce].
+const defaultActivity = "requests to the cluster are still in progress"
 
-// explainSlow wraps the arguments of a wait, so that waiting is also called during a slow check. Requests to a machine that
-// has lost power fail only after several timeouts, and the check has no error to show until then.
-func (r *run) explainSlow(condition func(context.Context) error, waiting func(error)) (func(context.Context) error, func(error)) {
-	reason := errSlowCheck
-	report := func(err error) {
-		reason = err
-		waiting(err)
+type activityKey struct{}
+
+// Announce describes what the rest of a gate's current check does. The text is shown if that check is slow.
+func Announce(ctx context.Context, activity string) {
+	if current, ok := ctx.Value(activityKey{}).(*atomic.Value); ok {
+		current.Store(activity)
 	}
+}
+
+// explainSlow wraps a wait's condition, so that waiting is also called during a slow check. Requests to a machine that
+// has lost power fail only after several timeouts, and the check has no error to show until then.
+func (r *run) explainSlow(condition func(context.Context) error, waiting func(error)) func(context.Context) error {
 	return func(ctx context.Context) error {
+		var activity atomic.Value
+		activity.Store(defaultActivity)
 		var wg sync.WaitGroup
 		defer wg.Wait()
 		checking, done := context.WithCancel(ctx)
 		defer done()
-		wg.Go(func() {
-			for timeout.Pause(checking, slowCheck) == nil {
-				report(reason)
-				if obstacle := r.obstacle(checking); obstacle != nil && checking.Err() == nil {
-					cause, _ := hint.Split(hint.Message(obstacle))
-					report(&progressError{cause, obstacle, true})
-				}
-			}
-		})
-		return condition(ctx)
-	}, report
+		wg.Go(func() { r.reportSlowCheck(checking, &activity, waiting) })
+		return condition(context.WithValue(ctx, activityKey{}, &activity))
+	}
+}
+
+// reportSlowCheck reports the check's activity, or an obstacle for as long as it exists, until ctx is done. It never
+// repeats the error of the previous check, whose cause may be gone.
+func (r *run) reportSlowCheck(ctx context.Context, activity *atomic.Value, waiting func(error)) {
+	var obstacle error
+	report := func() {
+		if obstacle == nil {
+			waiting(errors.New(activity.Load().(string)))
+			return
+		}
+		cause, _ := hint.Split(hint.Message(obstacle))
+		waiting(&progressError{cause, obstacle, true})
+	}
+	for timeout.Pause(ctx, timeout.Scaled(ctx, slowCheck)) == nil {
+		report()
+		obstructed := obstacle != nil
+		obstacle = r.obstacle(ctx)
+		if ctx.Err() == nil && (obstructed || obstacle != nil) {
+			report()
+		}
+	}
 }
 
 // obstacle returns the first obstacle that the probe finds, or nil.

@@ -74,7 +74,7 @@ func Await(ctx context.Context, stall time.Duration, condition func(context.Cont
 	defer deadline.Stop()
 	tracked, monitor := progress.NewMonitor(bounded, stall)
 	err := poll(ctx, tracked, condition, func(err error) {
-		monitor.Sample(bounded)
+		monitor.Sample(bounded, err)
 		idle := monitor.Idle(time.Now())
 		deadline.Reset(stall - idle)
 		if cause, hints := hint.Split(err.Error()); len(hints) > 0 && idle < stall/4 {
