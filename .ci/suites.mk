@@ -4,6 +4,10 @@
 SUITES := cluster procedures smoke adopt package machines secured kraft component languages pulumi connect jvm monitoring backup testenv hdfs testcluster browser root spark
 SUITE  ?= $(SUITES)
 FUZZTIME ?= 1m
+# DELAY=100ms runs the commands of testenv/e2e behind a firewall that admits only SSH, with that round-trip time.
+ifdef DELAY
+export WEIR_E2E_DELAY := $(DELAY)
+endif
 
 .PHONY: suites e2e shards soak fixtures
 
@@ -21,7 +25,7 @@ e2e: SETUP = --tests $(if $(call selected,cluster smoke adopt package machines c
   $(if $(call selected,testcluster),--compose) $(if $(call selected,testenv),--debian) \
   $(if $(unknown),$(error unknown suite "$(unknown)"; `make suites` lists the suites))
 e2e: ARCHS = $(if $(call selected,package),$(ALL_ARCHS),$(USED_ARCHS))
-e2e: setup prepare $(if $(call selected,smoke package spark),spark) $(if $(call selected,languages),sdks) ## run the end-to-end suites (SUITE=secured selects suites; SCENARIO=KRaft_Lifecycle selects scenarios)
+e2e: setup prepare $(if $(call selected,smoke package spark),spark) $(if $(call selected,languages),sdks) ## run the end-to-end suites (SUITE=secured selects suites; SCENARIO=KRaft_Lifecycle selects scenarios; DELAY=100ms adds distance)
 	@$(MAKE) --keep-going --jobs=2 concurrent-suites; status=$$?; \
 	  $(MAKE) solo-suites || status=$$?; \
 	  $(call slowest,$(SUITE:%=suite-%)); \

@@ -129,7 +129,7 @@ func TestBackup_Acceptance_Soak(t *testing.T) {
 	on(t, m1, "systemctl stop weir-job-backup-disk")
 	download := exec.CommandContext(t.Context(), "sh", "-c", `bin/ops ssh --stack "$0" m1 -- sudo tar -cC /srv/backup . | tar -xC "$1"`, c.stack, dir)
 	download.Dir, download.Env = c.dir, c.environ()
-	if out, err := download.CombinedOutput(); err != nil {
+	if out, err := c.link.Wrap(download).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	c.run(t, 0, "down --yes")

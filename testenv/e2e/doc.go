@@ -17,6 +17,20 @@
 //	WEIR_E2E_SYSTEM=ubuntu make e2e SUITE=machines SCENARIO=SSH
 //	make e2e SUITE=cluster SCENARIO=Scripts/topic
 //
+// # Distant machines
+//
+// With DELAY, or WEIR_E2E_DELAY for go test, a project's commands run behind a firewall that drops everything except
+// SSH on port 22, and SSH has that round-trip time. DELAY=0s adds only the firewall. Both need root.
+//
+//	make e2e SUITE=procedures SCENARIO=Upgrade DELAY=100ms
+//	make soak SHARD=repair DELAY=100ms
+//
+// This covers ops, the Pulumi CLI, the provider and everything else that a project's command starts. The test process
+// keeps its direct access, for its own clients and for the packages of weir that it calls. So do the commands of a
+// guest, and of a workstation in a container. IPv6 and ports published on loopback are not affected. A scenario that
+// expects ops to connect directly, or that limits a command's duration, can fail. The run ends with the number of
+// delayed connections. A single test calls atDistance instead. Package testenv/internal/distance has the mechanism.
+//
 // # Adding a scenario
 //
 // The type project is the fixture for a stack. It writes the stack file, runs ops and the Pulumi CLI on that stack, logs their

@@ -183,7 +183,7 @@ func TestHost_Soak(t *testing.T) {
 		c.apply(t, `beforeRestart: "read x </dev/tty"`, "hookTimeoutSeconds: 60")
 		roll := exec.CommandContext(t.Context(), "script", "-qec", "bin/ops roll --yes --stack "+c.stack, "/dev/null")
 		roll.Dir, roll.Env = c.dir, c.environ()
-		out, _ := roll.CombinedOutput() // the output shows the failure
+		out, _ := c.link.Wrap(roll).CombinedOutput() // the output shows the failure
 		wantAll(t, string(out), "/dev/tty: No such device or address")
 	})
 	t.Run("open_files", func(t *testing.T) {

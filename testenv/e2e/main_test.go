@@ -78,7 +78,7 @@ func TestMain(m *testing.M) {
 	if flag.Lookup("test.list").Value.String() != "" { // listing tests must not run or remove anything
 		os.Exit(m.Run())
 	}
-	os.Exit(run(m))
+	os.Exit(withDefaultLink(func() int { return run(m) }))
 }
 
 func run(m *testing.M) int {

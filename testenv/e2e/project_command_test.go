@@ -30,7 +30,7 @@ func (p project) command(ctx context.Context, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, filepath.Join(p.dir, "bin", "ops"), p.withStackFlag(args)...)
 	cmd.Dir = p.dir
 	cmd.Env = p.environ()
-	return cmd
+	return p.link.Wrap(cmd)
 }
 
 // selectsStack matches the command lines that name their stack, or that connect without one.
@@ -125,7 +125,7 @@ func (p project) shellCommand(ctx context.Context, t *testing.T, line string) *e
 		cmd.Env = append(cmd.Env, "PATH="+dir+string(os.PathListSeparator)+os.Getenv("PATH"))
 	}
 	cmd.WaitDelay = time.Second // child processes may keep the output pipes open
-	return cmd
+	return p.link.Wrap(cmd)
 }
 
 // languageHost builds a substitute for pulumi-language-go and returns its directory, or "" if the real one is

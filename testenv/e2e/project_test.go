@@ -12,6 +12,7 @@ import (
 
 	"weir/provision/remote"
 	"weir/testenv"
+	"weir/testenv/internal/distance"
 )
 
 // repository returns the root of the checkout. It fails unless `make build` has populated bin.
@@ -45,6 +46,8 @@ type project struct {
 	// prefix is the name of the stack's containers, without their number.
 	prefix string
 	env    []string
+	// link, if set, puts a firewall and a delay between the commands and the machines.
+	link *distance.Link
 }
 
 // newProject returns a project without a stack file, which is removed when the test ends. With the stack "", ops selects the stack.
@@ -153,7 +156,7 @@ func projectIn(dir string) (project, error) {
 			return project{}, err
 		}
 	}
-	return project{dir: dir}, noEngineLogs(dir)
+	return project{dir: dir, link: defaultLink}, noEngineLogs(dir)
 }
 
 // noEngineLogs disables the Pulumi engine's logs by creating a file at the path of its log directory. Logging adds

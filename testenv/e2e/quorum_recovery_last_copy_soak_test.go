@@ -83,7 +83,7 @@ func (c procedureCluster) atTerminal(t *testing.T, commands string, succeeds boo
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "script", "-qec", "set -e\nPATH=$PWD/bin:$PATH\n"+commands, "/dev/null")
 	cmd.Dir, cmd.Env = c.dir, append(c.environ(), "SHELL=/bin/sh", "TERM=dumb")
-	out, err := cmd.CombinedOutput()
+	out, err := c.link.Wrap(cmd).CombinedOutput()
 	if (err == nil) != succeeds {
 		t.Fatalf("%s\ngot error %v, want success: %t\n%s", commands, err, succeeds, out)
 	}

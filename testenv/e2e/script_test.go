@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
@@ -46,6 +45,7 @@ func testScripts(t *testing.T) { scripts(t, "testdata/script") }
 
 func scripts(t *testing.T, dir string) {
 	p := cluster(t)
+	programs := p.programPath(t)
 	consumers := &members{of: map[string]*groupMember{}}
 	testscript.RunT(sequentialT{t}, testscript.Params{
 		Dir:                 dir,
@@ -53,7 +53,7 @@ func scripts(t *testing.T, dir string) {
 		RequireUniqueNames:  true,
 		UpdateScripts:       *update,
 		Setup: func(env *testscript.Env) error {
-			env.Setenv("PATH", filepath.Join(p.dir, "bin")+string(os.PathListSeparator)+env.Getenv("PATH"))
+			env.Setenv("PATH", programs+string(os.PathListSeparator)+env.Getenv("PATH"))
 			env.Setenv("HOME", os.Getenv("HOME"))
 			env.Setenv("WEIR_ROOT", p.dir)
 			env.Setenv("PULUMI_STACK", stackName)
