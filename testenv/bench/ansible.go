@@ -16,6 +16,7 @@ import (
 
 	"weir/provision/kafka"
 	"weir/provision/machine"
+	"weir/testenv/internal/distance"
 )
 
 // rivalFiles holds an Ansible playbook that is equivalent to `ops up`, and an Ansible configuration tuned for
@@ -29,6 +30,8 @@ type rival struct {
 	dir string
 	// bin is the bin directory of Ansible's virtual environment.
 	bin string
+	// link, if set, puts a firewall and a delay between Ansible and the machines.
+	link *distance.Link
 }
 
 // errNoRival means that Ansible is unavailable, so the comparison is skipped.

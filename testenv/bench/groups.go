@@ -53,7 +53,7 @@ func measureGroups(ctx context.Context, l *lab) (findings, error) {
 			"--bootstrap-server", l.broker, "--timeout", "120000", "--all-groups", "--describe"},
 	}
 	for _, m := range alternate(ours, theirs) {
-		output, used, err := project{".", commandTimeout}.run(ctx, commands[m][0], commands[m][1:]...)
+		output, used, err := project{dir: ".", timeout: commandTimeout}.run(ctx, commands[m][0], commands[m][1:]...)
 		if err != nil {
 			return findings{}, err
 		}

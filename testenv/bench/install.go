@@ -93,6 +93,7 @@ func (i *installs) weir(ctx context.Context) (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
+	p.link = s.link
 	s.project = p
 	return s.up(ctx, true)
 }

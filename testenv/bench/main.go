@@ -117,6 +117,7 @@ var sections = []section{
 	{"noop", measureNoop},
 	{"roll", measureRoll},
 	{"roll-zookeeper", measureZooKeeperRoll},
+	{"distance", measureDistance},
 	{"kraft", measureKRaft},
 	{"migration", measureMigration},
 	{"metrics", measureMetrics},

@@ -29,7 +29,7 @@ func (r rival) play(ctx context.Context, playbook, strategy string) (changed int
 	ctx, cancel := context.WithTimeout(ctx, playTimeout)
 	defer cancel()
 	var output bytes.Buffer
-	cmd := exec.CommandContext(ctx, filepath.Join(r.bin, "ansible-playbook"), playbook)
+	cmd := r.link.Wrap(exec.CommandContext(ctx, filepath.Join(r.bin, "ansible-playbook"), playbook))
 	cmd.Dir, cmd.Stdout, cmd.Stderr = r.dir, &output, &output
 	if cmd.Env, err = r.environ(strategy); err != nil {
 		return 0, 0, err
@@ -52,6 +52,9 @@ func (r rival) environ(strategy string) ([]string, error) {
 	env := append(os.Environ(), "ANSIBLE_CONFIG="+filepath.Join(r.dir, "ansible.cfg"), "ANSIBLE_NOCOLOR=1",
 		"ANSIBLE_LOCAL_TEMP="+filepath.Join(r.dir, "tmp"), "ANSIBLE_STRATEGY="+strategy,
 		"PATH="+r.bin+string(os.PathListSeparator)+os.Getenv("PATH"))
+	if r.link != nil { // a persistent connection of an earlier section would bypass the link
+		env = append(env, "ANSIBLE_SSH_CONTROL_PATH_DIR=control-distant")
+	}
 	if strategy == linear {
 		return env, nil
 	}

@@ -18,6 +18,7 @@ import (
 
 	"weir/provision/release"
 	"weir/testenv"
+	"weir/testenv/internal/distance"
 )
 
 // The benchmark stack is the local stack with a different name and subnet. The environment variables allow two
@@ -44,6 +45,8 @@ type project struct {
 	dir string
 	// timeout limits one command.
 	timeout time.Duration
+	// link, if set, puts a firewall and a delay between the commands and the machines.
+	link *distance.Link
 }
 
 // newProject sets up a project in dir, creating the directory if necessary.
@@ -72,7 +75,8 @@ func newProjectOf(checkout, dir string) (project, error) {
 			return project{}, err
 		}
 	}
-	return project{dir, commandTimeout}, os.WriteFile(filepath.Join(dir, "Pulumi.yaml"), file, 0o644)
+	p := project{dir: dir, timeout: commandTimeout}
+	return p, os.WriteFile(filepath.Join(dir, "Pulumi.yaml"), file, 0o644)
 }
 
 // configure writes the default stack file of the local stack, so that the benchmark measures the cluster that
@@ -167,7 +171,7 @@ func (p project) run(ctx context.Context, program string, args ...string) (strin
 	ctx, cancel := context.WithTimeout(ctx, p.timeout)
 	defer cancel()
 	var stdout, stderr bytes.Buffer
-	cmd := exec.CommandContext(ctx, program, args...)
+	cmd := p.link.Wrap(exec.CommandContext(ctx, program, args...))
 	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = p.dir, p.environ(), &stdout, &stderr
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // let the command clean up
 	cmd.WaitDelay = killTimeout

@@ -8,7 +8,7 @@ import (
 )
 
 func TestProjectRun_ErrorIncludesCommandAndOutput(t *testing.T) {
-	p := project{t.TempDir(), commandTimeout}
+	p := project{dir: t.TempDir(), timeout: commandTimeout}
 	_, _, err := p.run(t.Context(), "sh", "-c", "echo out; echo err >&2; exit 10")
 	exit := (*exitError)(nil)
 	if !errors.As(err, &exit) || exit.code != 10 {
@@ -22,7 +22,7 @@ func TestProjectRun_ErrorIncludesCommandAndOutput(t *testing.T) {
 }
 
 func TestProjectRun_MeasuresDuration(t *testing.T) {
-	p := project{t.TempDir(), commandTimeout}
+	p := project{dir: t.TempDir(), timeout: commandTimeout}
 	output, used, err := p.run(t.Context(), "sh", "-c", "sleep 0.2; echo $WEIR_ROOT")
 	if err != nil {
 		t.Fatal(err)
