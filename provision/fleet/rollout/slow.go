@@ -20,7 +20,7 @@ const defaultActivity = "requests to the cluster are still in progress"
 
 type activityKey struct{}
 
-// Announce describes what the rest of a gate's current check does. The text is shown if that check is slow.
+// Announce names the current activity of a gate's check. The text is shown if that check is slow.
 func Announce(ctx context.Context, activity string) {
 	if current, ok := ctx.Value(activityKey{}).(*atomic.Value); ok {
 		current.Store(activity)

@@ -1,7 +1,15 @@
 // Style checks the Go lines below the working directory that have changed since a commit, including uncommitted and
-// untracked files. CONTRIBUTING.md describes the rules.
+// untracked files. It skips generated files. Do not rewrite other lines only to follow its rules.
 //
 //	style COMMIT
+//
+// The rules are:
+//
+//   - A line has at most 120 columns. A tab counts as four, and string literals do not count.
+//   - The head of an if or switch only declares or assigns what it tests, unlike `if f(); done {`.
+//   - && and || are not mixed without parentheses.
+//   - A range clause declares its variables, unlike `for _, o.Partition = range all {`.
+//   - An if statement selects a value, not a map[bool] literal.
 //
 // It only parses the changed files, so it needs no build. Existing linters cover little of this: lll counts string
 // literals, and go-critic's initClause accepts any assignment and needs type information.
