@@ -2,13 +2,17 @@ package release
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
+
+	"weir/provision/message/hint"
 )
 
 // Fetch downloads all items of the lock into the store and verifies them, regardless of their source. If
@@ -42,13 +46,26 @@ func (s *Store) Resolve(ctx context.Context, l Lock) (Lock, error) {
 // Digest returns the identity of the lock's release. It fetches nothing unless the lock has archives, whose
 // content is unknown until they are unpacked.
 func (s *Store) Digest(ctx context.Context, l Lock) (string, error) {
-	if slices.ContainsFunc(l.Items, func(i Item) bool { return i.Unpack != nil }) {
-		var err error
-		if l, err = s.Resolve(ctx, l); err != nil {
-			return "", err
-		}
+	l, err := s.withoutArchives(ctx, l)
+	if err != nil {
+		return "", err
 	}
 	return l.Digest()
+}
+
+// Size returns the total size in bytes of the release's files, as far as the lock records it. It fetches the same as
+// Digest.
+func (s *Store) Size(ctx context.Context, l Lock) (int64, error) {
+	l, err := s.withoutArchives(ctx, l)
+	return totalSize(l.Items), err
+}
+
+// withoutArchives resolves a lock only if it has archives.
+func (s *Store) withoutArchives(ctx context.Context, l Lock) (Lock, error) {
+	if slices.ContainsFunc(l.Items, func(i Item) bool { return i.Unpack != nil }) {
+		return s.Resolve(ctx, l)
+	}
+	return l, nil
 }
 
 // resolve implements Resolve. The caller must hold the store's file lock.
@@ -244,6 +261,9 @@ func (s *Store) download(ctx context.Context, tmp string, i Item, url string) (e
 		client = http.DefaultClient
 	}
 	response, err := client.Do(request)
+	if _, untrusted := errors.AsType[x509.UnknownAuthorityError](err); untrusted {
+		return untrustedServer(i, err)
+	}
 	if err != nil {
 		return &FetchError{Tool: "HTTP", Items: []string{i.String()}, Err: err}
 	}
@@ -256,6 +276,19 @@ func (s *Store) download(ctx context.Context, tmp string, i Item, url string) (e
 		return &FetchError{Tool: "HTTP", Items: []string{i.String()}, Err: err}
 	}
 	return s.admit(i, file, url)
+}
+
+// untrustedServer explains a download that failed because of an unknown CA, typically an intercepting proxy's CA.
+func untrustedServer(i Item, err error) error {
+	server := "the download server"
+	if failed, ok := errors.AsType[*url.Error](err); ok { // its URL is the one after any redirects
+		if address, err := url.Parse(failed.URL); err == nil {
+			server += " " + address.Host
+		}
+	}
+	return hint.Wrap(
+		fmt.Errorf("cannot download %s: the certificate of %s is signed by a CA that is not in this host's trust store", i, server),
+		"add the CA of the server or of your HTTPS proxy to the trust store; on Linux, SSL_CERT_FILE can name a CA bundle")
 }
 
 // save writes r to file. It fails if r is larger than size, or than downloadLimit if the size is unknown.

@@ -141,3 +141,16 @@ func tunnelTo(address string) http.HandlerFunc {
 		_, _ = io.Copy(client, server)
 	}
 }
+
+func TestFetch_ExplainsUntrustedServer(t *testing.T) {
+	server := httptest.NewTLSServer(http.NotFoundHandler())
+	defer server.Close()
+	item := release.Item{Place: "a", URL: server.URL + "/a.jar", SHA256: strings.Repeat("0", 64)}
+	store := release.Store{Dir: t.TempDir()}
+	_, err := store.Pack(t.Context(), release.Lock{Name: "kafka", Version: "1", Items: []release.Item{item}})
+	want := "the certificate of the download server " + server.Listener.Addr().String() +
+		" is signed by a CA that is not in this host's trust store"
+	if err == nil || !strings.Contains(err.Error(), want) || strings.Count(err.Error(), "release kafka 1") != 1 {
+		t.Errorf("got %v, want the release once, and %q", err, want)
+	}
+}

@@ -145,12 +145,21 @@ func (r *run) confirmPlan(ctx context.Context) (err error) {
 	return err
 }
 
-// prefetch starts downloading the releases that the plan installs while the machines are being created. The
-// first step that needs a release waits for its download.
+// prefetch downloads the releases that the plan installs, so that a failure leaves the machines unchanged. It then
+// packs them while the machines are being prepared.
 func (r *run) prefetch(ctx context.Context) error {
 	store, locks, err := r.software()
 	if err != nil {
 		return err
+	}
+	defer r.progress.StartHeartbeat("downloading the software")()
+	downloads := &release.Store{Dir: store.Dir, Sources: store.Sources, Progress: func(p release.Progress) {
+		r.progress.Step("", p.String())
+	}}
+	for _, lock := range locks {
+		if err := downloads.Fetch(ctx, lock); err != nil {
+			return fmt.Errorf("no changes were made: %w", err)
+		}
 	}
 	go func() {
 		for _, lock := range locks {
@@ -167,7 +176,7 @@ func (r *run) software() (store *release.Store, locks []release.Lock, err error)
 		return nil, nil, err
 	}
 	locks, err = r.stack.Config.Releases()
-	locks = slices.DeleteFunc(locks, func(l release.Lock) bool { return !r.planned.Installs(l.Name) })
+	locks = slices.DeleteFunc(locks, func(l release.Lock) bool { return !r.planned.Installs(l.Name, l.Version) })
 	return &release.Store{Dir: dir, Sources: release.DefaultSources()}, locks, err
 }
 

@@ -56,12 +56,12 @@ func (d Document) Final() string {
 	return ""
 }
 
-// Installs reports whether the plan installs a release of the named software on any machine.
-func (d Document) Installs(software string) bool {
+// Installs reports whether the plan installs a version of the named software on any machine.
+func (d Document) Installs(software, version string) bool {
 	for _, r := range d.Resources {
 		for _, m := range r.Machines {
 			for _, s := range m.Steps {
-				if s.Kind == "release" && s.Action == machine.Create && strings.HasPrefix(s.Target, software+" ") {
+				if s.Kind == "release" && s.Action == machine.Create && s.Target == software+" "+version {
 					return true
 				}
 			}

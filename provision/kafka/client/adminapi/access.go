@@ -155,7 +155,7 @@ var friendlyErrors = strings.NewReplacer(
 	"remote error: tls: unknown certificate", "the broker rejected the client certificate because it has expired or is signed by an untrusted CA",
 	"remote error: tls: bad certificate", "the broker rejected the client certificate because it has expired or is signed by an untrusted CA",
 	"remote error: tls: certificate required", "the broker requires a client certificate",
-	"x509: certificate signed by unknown authority", "the broker's certificate is signed by an untrusted CA",
+	"x509: certificate signed by unknown authority", "the server's certificate is signed by an untrusted CA",
 	sarama.ErrSASLAuthenticationFailed.Error(), ErrWrongPassword.Error(),
 	sarama.ErrTopicAuthorizationFailed.Error(), "not authorized to access this topic",
 	sarama.ErrGroupAuthorizationFailed.Error(), "not authorized to access this consumer group",
