@@ -78,6 +78,8 @@ func Apply(ctx context.Context, r remote.Runner, p Plan, phase Phase, packs Pack
 	defer payload.Close()
 	journal.Record(ctx, r, actions(steps)...)
 	t := tracker{machine: p.Machine, steps: steps, observe: observe, begun: time.Now(), current: -1}
+	t.watched = watch(ctx, p.Machine, phase, payload.uploads)
+	defer t.watched.end()
 	_, err = r.Run(ctx, remote.Script{
 		Step: "apply", Text: applyScript(steps, payload.sizes), Root: true, Stdin: payload, Line: t.line,
 	})
@@ -97,7 +99,8 @@ func actions(steps []Step) (all []string) {
 }
 
 // tracker follows the progress of the apply script through its output: "begin N" and "done N" around each step,
-// and "full LEFT WHAT MOUNT" if a step failed on a full disk.
+// "locked [ERROR]" and "unlocked" around each pause for the package manager's lock, and "full LEFT WHAT MOUNT" if a
+// step failed on a full disk.
 type tracker struct {
 	machine string
 	steps   []Step
@@ -105,6 +108,7 @@ type tracker struct {
 	begun   time.Time
 	current int
 	full    *Full
+	watched *watchedRun
 }
 
 func (t *tracker) line(line string) {
@@ -113,6 +117,12 @@ func (t *tracker) line(line string) {
 		return
 	}
 	word, number, _ := strings.Cut(line, " ")
+	switch word {
+	case "locked":
+		t.watched.waitFor(describeLock(line))
+	case "unlocked":
+		t.watched.waitFor("")
+	}
 	number, why, _ := strings.Cut(number, " ")
 	n, err := strconv.Atoi(number)
 	if err != nil || n < 0 || n >= len(t.steps) {
@@ -121,10 +131,12 @@ func (t *tracker) line(line string) {
 	switch word {
 	case "begin":
 		t.current, t.begun = n, time.Now()
+		t.watched.begin(t.steps[n])
 	case "without":
 		t.steps[n].Detail = leftOut + ": " + remote.Plain(reply.Clip(why))
 	case "done":
 		t.current = n + 1
+		t.watched.end()
 		if t.observe != nil {
 			t.observe(Event{Machine: t.machine, Step: t.steps[n], Took: time.Since(t.begun), Journaled: true})
 		}

@@ -64,6 +64,7 @@ func FuzzTracker(f *testing.F) {
 		steps := make([]Step, 3)
 		done := 0
 		tr := tracker{machine: "m", steps: steps, observe: func(Event) { done++ }, current: -1}
+		tr.watched = watch(t.Context(), "m", Stage, nil)
 		for line := range strings.SplitSeq(output, "\n") {
 			tr.line(line)
 			if tr.current < -1 || tr.current > len(steps) {

@@ -96,6 +96,7 @@ func TestTracker_ReportsWhyPackageWasSkipped(t *testing.T) {
 	var got string
 	steps := []Step{{Action: Create, Kind: "package", Target: exporter.Name}}
 	follow := tracker{steps: steps, observe: func(ev Event) { got = ev.Step.String() }}
+	follow.watched = watch(t.Context(), "m", Stage, nil)
 	for _, line := range []string{"begin 0", "without 0 apt-get could not install it", "without 7 nothing", "done 0"} {
 		follow.line(line)
 	}

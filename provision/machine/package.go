@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -66,18 +67,11 @@ const aptKeepConfig = `-o DPkg::Options::=--force-confold`
 var managers = []manager{
 	{
 		name: "apt", command: "apt-get", likes: []string{"debian", "ubuntu"}, elsewhere: aptTempLists,
-		// apt waits for the dpkg lock on its own, but not for the lock on its lists.
-		refresh: `  i=0
-  until said=$(apt-get -qq $soon $elsewhere update 2>&1); do
-    case $said in *'Could not get lock'*) ;; *) break ;; esac
-    [ "$i" -lt ` + lockSeconds + ` ] || break
-    i=$((i + 2)); sleep 2
-  done
-  printf '%s\n' "$said" >&2`,
+		refresh: aptWaits(`apt-get -qq $soon $elsewhere update`) + ` || true`,
 		// Every simulation fails while there are broken dependencies, so fall back to apt-cache in that case.
 		has: `  apt-get -qq $elsewhere --simulate install --no-install-recommends -- "$1" >/dev/null ||
     { ! apt-get -qq check 2>/dev/null && apt-cache $elsewhere show -- "$1" >/dev/null; }`,
-		get: `  apt-get -qq $soon -o DPkg::Lock::Timeout=` + lockSeconds + ` ` + aptKeepConfig + ` install --yes --no-install-recommends -- "$1"`,
+		get: aptWaits(`apt-get -qq $soon ` + aptKeepConfig + ` install --yes --no-install-recommends -- "$1"`),
 		repair: `  dpkg --force-confold --configure -a ||
     apt-get -qq $soon ` + aptKeepConfig + ` install --fix-broken --no-remove --yes --no-install-recommends`,
 	},
@@ -104,11 +98,41 @@ var managers = []manager{
 	},
 }
 
+// aptWaits repeats an apt command while another process holds one of its locks. With DPkg::Lock::Timeout, apt would
+// wait silently, and not for the lock on its lists.
+func aptWaits(command string) string {
+	return `  i=0
+  while code=0; said=$(` + command + ` 2>&1) || code=$?
+    [ "$code" != 0 ] && held=$(printf '%s\n' "$said" | grep -m 1 'Could not get lock') && [ "$i" -lt ` + lockSeconds + ` ]
+  do i=$((i + 2)); pause "$held"; done
+  printf '%s\n' "$said" >&2
+  [ "$code" = 0 ]`
+}
+
+// pauseFunction is a shell function that waits before the next attempt to get a lock, and reports that on descriptor 4.
+// Its argument is the package manager's error if that names the lock, and otherwise empty.
+const pauseFunction = `pause() { printf 'locked %s\n' "$1" >&4; sleep 2; echo unlocked >&4; }` + "\n"
+
+// lockHolder matches the holder of a lock in apt's error, as in "It is held by process 512 (unattended-upgr)".
+var lockHolder = regexp.MustCompile(`held by process \d{1,10}(?: \([^)]{1,32}\))?`)
+
+// describeLock names the lock in a line of pauseFunction, and its holder if the line has it.
+func describeLock(line string) string {
+	lock := "the package manager's lock"
+	if strings.Contains(line, "/var/lib/dpkg/") {
+		lock = "the dpkg lock"
+	}
+	if holder := lockHolder.FindString(line); holder != "" {
+		return lock + ", " + remote.Plain(holder)
+	}
+	return lock
+}
+
 const pacmanLock = "/var/lib/pacman/db.lck"
 
 // pacmanWaits waits for pacman's lock file to disappear, which pacman does not do on its own.
 const pacmanWaits = `  i=0
-  while [ -e ` + pacmanLock + ` ] && [ "$i" -lt ` + lockSeconds + ` ]; do i=$((i + 2)); sleep 2; done`
+  while [ -e ` + pacmanLock + ` ] && [ "$i" -lt ` + lockSeconds + ` ]; do i=$((i + 2)); pause ''; done`
 
 // rpm returns the manager for dnf or yum. By default both wait indefinitely for another installation. With
 // exit_on_lock they exit with code 200 instead.
@@ -119,7 +143,7 @@ func rpm(command, has string) manager {
 		has:     `  ` + has,
 		get: `  i=0
   while code=0; ` + command + ` --quiet --assumeyes --setopt=exit_on_lock=True install "$1" || code=$?
-    [ "$code" = 200 ] && [ "$i" -lt ` + lockSeconds + ` ]; do i=$((i + 2)); sleep 2; done
+    [ "$code" = 200 ] && [ "$i" -lt ` + lockSeconds + ` ]; do i=$((i + 2)); pause ''; done
   return "$code"`,
 	}
 }
@@ -196,7 +220,7 @@ func managerCommands() []string {
 // functions returns the manager's shell functions, plus pick, which sets $name to the first of its arguments
 // that is available.
 func (m manager) functions() string {
-	return fmt.Sprintf("elsewhere= soon=\nrefresh() {\n%s\n}\nhas() {\n%s\n}\nget() {\n%s\n}\n"+
+	return pauseFunction + fmt.Sprintf("elsewhere= soon=\nrefresh() {\n%s\n}\nhas() {\n%s\n}\nget() {\n%s\n}\n"+
 		`pick() { for name do if has "$name" >/dev/null 2>&1; then return; fi; done; return 1; }`+"\n", m.refresh, m.has, m.get)
 }
 
@@ -211,6 +235,7 @@ func (p Package) command(by string) string {
 	if p.Optional {
 		install = p.orSkip(install)
 	}
+	install = "{\n" + install + "\n} 4>&1" // the installation redirects its standard output
 	if p.Unit == "" {
 		return install
 	}
@@ -329,7 +354,7 @@ func Installable(ctx context.Context, r remote.Runner, p Package, by string) (wh
 // directory, leaving the machine's lists unchanged.
 func (p Package) checkScript(m manager) string {
 	names := remote.QuoteAll(p.names(m.name)...)
-	return "export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin DEBIAN_FRONTEND=noninteractive\n" + m.functions() +
+	return "export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin DEBIAN_FRONTEND=noninteractive\nexec 4>/dev/null\n" + m.functions() +
 		"pick " + names + ` && exit 0
 lists=$(mktemp -d -p /var/tmp) || exit 0
 trap 'rm -rf "$lists"' EXIT

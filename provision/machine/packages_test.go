@@ -113,6 +113,7 @@ case " $* " in
   if [ -s failures ]; then
     read -r code <failures
     sed -i 1d failures
+    if [ -e error ]; then cat error >&2; fi
     exit "$code"
   fi ;;
 *) echo "not understood: $*" >>log; exit 9 ;;
@@ -125,7 +126,8 @@ var aptHelpers = map[string]string{
 	"apt-cache": "#!/bin/sh\nfor package do :; done\ngrep -sqx -- \"$package\" \"${0%/*}/known\"\n",
 }
 
-// runInstall runs the install command with the fakes on its PATH. It returns their log as a single line.
+// runInstall runs the install command with the fakes on its PATH. It returns their log as a single line,
+// and its output.
 func runInstall(t *testing.T, m manager, files map[string]string) (calls string, stderr string, err error) {
 	t.Helper()
 	dir := t.TempDir()
@@ -140,6 +142,7 @@ func runInstall(t *testing.T, m manager, files map[string]string) (calls string,
 	cmd.Env = []string{"PATH=" + dir + ":/usr/bin:/bin"}
 	var errOut strings.Builder
 	cmd.Stderr = &errOut
+	cmd.Stdout = &errOut
 	err = cmd.Run()
 	log, _ := os.ReadFile(filepath.Join(dir, "log"))
 	return strings.Join(strings.Fields(string(log)), " "), errOut.String(), err
@@ -183,7 +186,7 @@ func TestInstall_RepairsCutOffInstallation(t *testing.T) {
 }
 
 func TestInstall_WaitsForConcurrentInstallation(t *testing.T) {
-	// Only dnf is tested. The other managers wait internally, or use a lock file that only root can create.
+	// zypper waits internally, and only root can create the lock file of pacman.
 	dnf := managers[slices.IndexFunc(managers, func(m manager) bool { return m.name == "dnf" })]
 	name := jre.names(dnf.name)[0]
 	calls, stderr, err := runInstall(t, dnf, map[string]string{"known": name, "failures": "200\n200\n"})
@@ -193,6 +196,24 @@ func TestInstall_WaitsForConcurrentInstallation(t *testing.T) {
 	calls, _, err = runInstall(t, dnf, map[string]string{"known": name, "failures": strings.Repeat("200\n", 200)})
 	if waits := strings.Count(calls, "wait"); waits != 120 || err == nil { // 60 waits before the refresh and 60 after it
 		t.Errorf("waited %d times, error %v; want an end", waits, err)
+	}
+}
+
+func TestInstall_ReportsDpkgLock(t *testing.T) {
+	const locked = "E: Could not get lock /var/lib/dpkg/lock-frontend. It is held by process 512 (python3)"
+	name := jre.names("apt")[0]
+	files := map[string]string{"known": name, "failures": "100\n", "error": locked + "\nE: Unable to acquire the lock\n"}
+	calls, output, err := runInstall(t, managers[0], files)
+	if want := "get " + name + " wait get " + name; calls != want || err != nil {
+		t.Errorf("got the calls %q and %v, want %q", calls, err, want)
+	}
+	if want := "locked " + locked + "\nunlocked\n"; !strings.HasPrefix(output, want) {
+		t.Errorf("got the output %q, want it to start with %q", output, want)
+	}
+	files["failures"] = strings.Repeat("100\n", 200)
+	calls, output, err = runInstall(t, managers[0], files)
+	if waits := strings.Count(calls, "wait"); waits != 120 || err == nil || !strings.Contains(output, "\n"+locked) {
+		t.Errorf("got %d waits and %v, want 120 and apt's error", waits, err)
 	}
 }
 

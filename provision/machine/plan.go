@@ -74,6 +74,8 @@ type Step struct {
 	Secret bool `json:"secret,omitempty"`
 	// Scheduled marks a restart that is due although the stack file has not changed; Detail gives the reason.
 	Scheduled bool `json:"scheduled,omitempty"`
+	// Bytes is the uncompressed size of the release that the step uploads. It is omitted in logs, and for containers.
+	Bytes int64 `json:"bytes,omitempty"`
 
 	manifest    string
 	mounts      []mount.Directory // entries of the mount record, which is written with the manifest

@@ -22,7 +22,7 @@ type Pack struct {
 	Open func() (io.ReadSeekCloser, error)
 }
 
-// Packs returns the pack of a release that a plan needs to unpack.
+// Packs returns the pack of a release that a plan needs to unpack. Its errors name the release.
 type Packs func(ctx context.Context, r Release) (Pack, error)
 
 // payload is the concatenated content that the steps read from stdin. The size of each part is known in
@@ -31,6 +31,7 @@ type payload struct {
 	io.Reader
 	closers []io.Closer
 	sizes   map[int]packSize
+	uploads map[string]*upload // by the release's name and version
 }
 
 type packSize struct {
@@ -43,23 +44,24 @@ type packSize struct {
 }
 
 func openPayload(ctx context.Context, r remote.Runner, steps []Step, packs Packs) (*payload, error) {
-	p := &payload{sizes: map[int]packSize{}}
+	p := &payload{sizes: map[int]packSize{}, uploads: map[string]*upload{}}
 	var parts []io.Reader
 	for i, s := range steps {
 		if content, ok := s.content(); ok {
 			parts = append(parts, strings.NewReader(content))
 			p.sizes[i] = packSize{bytes: int64(len(content))}
 		}
-		if s.Kind != "release" || s.Action == Remove {
+		if !s.Unpacks() {
 			continue
 		}
 		file, size, err := openRelease(ctx, r, *s.release, packs)
 		if err != nil {
 			p.Close()
-			return nil, fmt.Errorf("release %s: %w", s.Target, err)
+			return nil, err
 		}
 		p.closers = append(p.closers, file)
-		parts = append(parts, file)
+		p.uploads[s.Target] = &upload{pack: file, size: size.bytes}
+		parts = append(parts, p.uploads[s.Target])
 		p.sizes[i] = size
 	}
 	p.Reader = io.MultiReader(parts...)
@@ -74,7 +76,7 @@ func openRelease(ctx context.Context, r remote.Runner, release Release, packs Pa
 	}
 	file, err := pack.Open()
 	if err != nil {
-		return nil, packSize{}, err
+		return nil, packSize{}, fmt.Errorf("release %s %s: %w", release.Name, release.Version, err)
 	}
 	if r == nil { // without a runner the script is only displayed, so assume a full upload
 		return file, packSize{bytes: pack.Size, gzip: pack.Gzip}, nil
@@ -82,7 +84,7 @@ func openRelease(ctx context.Context, r remote.Runner, release Release, packs Pa
 	skipped, remotePath, err := resume(ctx, r, release, pack, file)
 	if err != nil {
 		_ = file.Close()
-		return nil, packSize{}, err
+		return nil, packSize{}, fmt.Errorf("release %s %s: %w", release.Name, release.Version, err)
 	}
 	return file, packSize{bytes: pack.Size - skipped, gzip: pack.Gzip, resumed: skipped > 0 && remotePath == "", remotePath: remotePath}, nil
 }
@@ -92,6 +94,9 @@ func (p *payload) Close() {
 		_ = c.Close()
 	}
 }
+
+// Unpacks reports whether the step needs the pack of a release.
+func (s Step) Unpacks() bool { return s.Kind == "release" && s.Action != Remove }
 
 // content returns the content that a step writes to a file, and whether the step writes one.
 func (s Step) content() (string, bool) {
@@ -113,9 +118,12 @@ const minResumeSize = 4 << 20
 // partial returns the temporary directory in which a release is unpacked before it is renamed to dir.
 func partial(dir string) string { return path.Join(path.Dir(dir), ".new-"+path.Base(dir)) }
 
-// packsDir is the directory in which a machine may already have packs, named by release digest. Containers
+// PacksDir is the directory in which a machine may already have packs, named by release digest. Containers
 // mount the workstation's cache there, so nothing has to be uploaded to them.
-const packsDir = "/var/cache/weir"
+const PacksDir = "/var/cache/weir"
+
+// Stageable reports whether a copy of the pack in [PacksDir] replaces its upload.
+func (p Pack) Stageable() bool { return !p.Gzip && p.Size >= minResumeSize }
 
 // packPresent is the script's output if the machine has the complete pack.
 const packPresent = "at hand"
@@ -129,10 +137,10 @@ const packPresent = "at hand"
 // that an uninterrupted upload has no overhead. A compressed pack cannot be resumed, but only small binaries
 // are compressed.
 func resume(ctx context.Context, r remote.Runner, release Release, pack Pack, file io.ReadSeeker) (skipped int64, remotePath string, err error) {
-	if pack.Gzip || pack.Size < minResumeSize {
+	if !pack.Stageable() {
 		return 0, "", nil
 	}
-	remotePath = path.Join(packsDir, release.Digest+".tar")
+	remotePath = path.Join(PacksDir, release.Digest+".tar")
 	result, err := r.Run(ctx, remote.Script{Step: "resume", Root: true, Text: resumeScript(remotePath, pack.Size, partial(release.Dir()))})
 	if err != nil {
 		return 0, "", err

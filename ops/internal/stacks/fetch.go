@@ -15,6 +15,7 @@ import (
 	"weir/ops/internal/drive"
 	"weir/provision/component/catalog"
 	"weir/provision/host"
+	"weir/provision/machine"
 	"weir/provision/message/hint"
 	"weir/provision/release"
 	"weir/provision/remote"
@@ -32,7 +33,14 @@ host or another one, ops preview and ops up do not download any software.
 This covers ` + softwareTitles() + ` and the job binaries.
 
 The directory does not include ops itself or OS packages such as Java. The command lists those
-packages; machines that are missing one need access to a package repository.`,
+packages; machines that are missing one need access to a package repository.
+
+The command also names the archive of each large release. A machine that has this file in
+/var/cache/weir needs no upload, although the plan still counts it. The machine verifies the
+contents, and deletes a corrupt file. To copy it, run:
+
+  ssh HOST sudo mkdir -p /var/cache/weir
+  ssh HOST sudo tee /var/cache/weir/DIGEST.tar <DIGEST.tar >/dev/null`,
 		Example: `  ops stack fetch --stack prod --to /media/usb/weir
   WEIR_FETCHED=/media/usb/weir ops up --stack prod`,
 		Args: cobra.NoArgs,
@@ -99,6 +107,9 @@ func (a commands) fetch(ctx context.Context, p drive.Project, config stack.Confi
 		return hint.Wrap(err, "build the job binaries with `make build`, and the Spark job with `make spark`")
 	}
 	fmt.Fprintf(a.Console.Out, "%s: %d files, %.1f MB, listed in %s\n", dir, files, float64(bytes)/1e6, release.SumsFile)
+	if err := a.listPacks(ctx, store, locks); err != nil {
+		return err
+	}
 	subjects, err := config.Subjects(p.Root)
 	if err != nil {
 		return err
@@ -118,5 +129,21 @@ func (a commands) fetch(ctx context.Context, p drive.Project, config stack.Confi
 		a.Console.Note("these OS packages are not included and must be installed or available from a package repository: " + strings.Join(slices.Sorted(maps.Keys(packages)), ", "))
 	}
 	fmt.Fprintf(a.Console.Out, "to use these files: export %s=%s\n", release.SourcesVariable, remote.Quote(dir))
+	return nil
+}
+
+// listPacks packs the releases, and names the files that can be copied to the machines in advance.
+func (a commands) listPacks(ctx context.Context, store *release.Store, locks []release.Lock) error {
+	listed := map[string]bool{} // components can share a release
+	for _, lock := range locks {
+		p, err := store.Pack(ctx, lock)
+		if err != nil {
+			return err
+		}
+		if (machine.Pack{Size: p.Size, Gzip: p.Encoding == release.Gzip}).Stageable() && !listed[p.Path] {
+			listed[p.Path] = true
+			a.Console.Note(fmt.Sprintf("to skip the upload of %s, copy %s to %s on its machines", lock, p.Path, machine.PacksDir))
+		}
+	}
 	return nil
 }

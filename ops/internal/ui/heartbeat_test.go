@@ -135,3 +135,27 @@ func TestBeat_LogShowsEachRestartImmediatelyAndOnce(t *testing.T) {
 		}
 	})
 }
+
+func TestBeat_NamesOnlyUnfinishedResources(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var stderr bytes.Buffer
+		p := (&ui.Console{Err: &stderr, Now: time.Now}).NewProgress()
+		end := p.StartHeartbeat("checking")
+		host := func(name string) apitype.StepEventMetadata {
+			const kind = "weir:index:Host"
+			return apitype.StepEventMetadata{Op: apitype.OpCreate, Type: kind, URN: "urn:pulumi:a::b::" + kind + "::" + name}
+		}
+		for _, e := range []apitype.EngineEvent{
+			{ResourcePreEvent: &apitype.ResourcePreEvent{Metadata: host("db-2")}},
+			{ResourcePreEvent: &apitype.ResourcePreEvent{Metadata: host("db-3")}},
+			{ResOutputsEvent: &apitype.ResOutputsEvent{Metadata: host("db-3")}},
+		} {
+			p.Event(events.EngineEvent{EngineEvent: e})
+		}
+		time.Sleep(6 * time.Second)
+		end()
+		if want := "   5.0s Host db-2            still waiting; last event 5s ago\n"; stderr.String() != want {
+			t.Errorf("got %q, want %q", stderr.String(), want)
+		}
+	})
+}

@@ -2,7 +2,9 @@ package ui
 
 import (
 	"fmt"
+	"maps"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -18,6 +20,7 @@ import (
 	"weir/provision/fleet/rollout"
 	"weir/provision/machine"
 	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 )
 
 // Progress prints the engine's events as lines. Each line shows the elapsed time, the machine or resource, and
@@ -127,6 +130,20 @@ func (p *Progress) end(m apitype.StepEventMetadata, failed string) {
 		text += p.console.ErrStyle.Faint(fmt.Sprintf(" [%s]", short(p.console.Now().Sub(begun))))
 	}
 	p.step(resourceName(m), text)
+	delete(p.begun, m.URN)
+	p.console.last.finish(p.unfinishedResources())
+}
+
+// maxUnfinishedShown is the number of resources that a heartbeat line names.
+const maxUnfinishedShown = 3
+
+// unfinishedResources lists the resources that are still being changed.
+func (p *Progress) unfinishedResources() string {
+	var names []string
+	for _, urn := range slices.Sorted(maps.Keys(p.begun)) {
+		names = append(names, resourceName(apitype.StepEventMetadata{URN: urn, Type: string(resource.URN(urn).Type())}))
+	}
+	return phrase.JoinTruncated(names, maxUnfinishedShown)
 }
 
 // removesTopic reports whether the step removes a topic from the stack.
@@ -298,12 +315,24 @@ type lastEvent struct {
 	// begun is true if the event is the start of a change that has had no step yet. queries is true if that
 	// change starts by querying machines.
 	begun, queries bool
+	// finished is true if the event is the end of a change. remaining then lists the resources that are still changing.
+	finished  bool
+	remaining string
 }
 
 func (n *lastEvent) set(who, what string, at time.Time) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.who, n.what, n.at, n.begun = who, what, at, false
+	n.finished = false
+}
+
+// finish marks the last event as the end of a change.
+func (n *lastEvent) finish(remaining string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.finished = true
+	n.remaining = remaining
 }
 
 // begin marks the last event as the start of a change.
@@ -340,6 +369,8 @@ func (n *lastEvent) get(now time.Time) (who, what string) {
 	switch {
 	case n.at.IsZero() || age < beatEvery:
 		return n.who, what
+	case n.finished:
+		return n.remaining, fmt.Sprintf("still waiting; last event %s ago", age.Round(time.Second))
 	case n.begun && n.queries:
 		return n.who, fmt.Sprintf("%s (%s elapsed); still checking the machines and the cluster", what, age.Round(time.Second))
 	case n.begun:

@@ -80,7 +80,9 @@ func (e *Env) apply(ctx context.Context, ts Targets, change fleet.Change) error 
 		recorder.Warn(ctx, fmt.Sprintf("machine %s is being removed but is unreachable; once it is reachable, the next `ops up` will remove %s from it and keep its data", l.Machine, cmp.Or(strings.Join(l.Services, ", "), "weir's files")))
 		left(l)
 	}
-	err := e.Fleet.Apply(ctx, ts, change)
+	watched, stop := recorder.WatchSteps(ctx)
+	defer stop()
+	err := e.Fleet.Apply(watched, ts, change)
 	a.Failed(err)
 	return err
 }

@@ -69,6 +69,7 @@ func (e *Env) preview(ctx context.Context, ts Targets, software *Software, x pre
 	}
 	x.pacing, x.ifNew = g.Pacing, g.IfNew
 	plan, err := e.plan(ctx, ts, x, g.Guard)
+	err = errors.Join(err, e.sizeUploads(ctx, plan, ts, software))
 	if a.WantsScripts() {
 		err = errors.Join(err, plan.Script(ctx, e.Fleet.Holder, e.packs(software)))
 	}

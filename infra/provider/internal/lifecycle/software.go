@@ -8,6 +8,7 @@ import (
 
 	p "github.com/pulumi/pulumi-go-provider"
 
+	"weir/provision/fleet"
 	"weir/provision/kafka"
 	"weir/provision/machine"
 	"weir/provision/release"
@@ -69,6 +70,30 @@ func (e *Env) warnOfArchive(ctx context.Context, s *Software, l release.Lock) er
 	return err
 }
 
+// sizeUploads sets the size of each step that uploads the release. Containers read it from the workstation's cache.
+func (e *Env) sizeUploads(ctx context.Context, plan fleet.Plan, ts Targets, s *Software) error {
+	size := sync.OnceValues(func() (int64, error) {
+		l, err := s.Lock(e.Project)
+		if err != nil {
+			return 0, err
+		}
+		return e.Store.Size(ctx, l)
+	})
+	for _, m := range plan.Machines {
+		for i, step := range m.Steps {
+			if !step.Unpacks() || ts[m.Machine].Host.Container {
+				continue
+			}
+			bytes, err := size()
+			if err != nil {
+				return err
+			}
+			m.Steps[i].Bytes = bytes
+		}
+	}
+	return nil
+}
+
 // packs returns a function that downloads and packs the component's release when the first machine needs it.
 // Concurrent callers wait and share the result.
 func (e *Env) packs(s *Software) machine.Packs {
@@ -92,7 +117,7 @@ func (e *Env) packs(s *Software) machine.Packs {
 func (e *Env) pack(ctx context.Context, s *Software, want machine.Release) (release.Pack, error) {
 	l, err := s.Lock(e.Project)
 	if err != nil {
-		return release.Pack{}, err
+		return release.Pack{}, fmt.Errorf("release %s %s: %w", want.Name, want.Version, err)
 	}
 	digest, err := e.Store.Digest(ctx, l)
 	if err != nil {

@@ -6,6 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	p "github.com/pulumi/pulumi-go-provider"
+
+	"weir/provision/fleet"
 	"weir/provision/kafka/procedure/reassign"
 	"weir/provision/message/hint"
 	"weir/provision/workstation/runlog"
@@ -41,6 +44,9 @@ func Preview(ctx context.Context, plan runlog.Plan, remarks ...string) {
 	}
 	if note != "" {
 		Warn(ctx, note)
+	}
+	for _, line := range fleet.DescribeUploads(plan.Plan) {
+		p.GetLogger(ctx).Info("the update " + line)
 	}
 	for _, e := range plan.Expiries {
 		Warn(ctx, "the update "+e.String())

@@ -95,6 +95,18 @@ func (p *progress) step(ev machine.Event) {
 	}
 }
 
+// activity reports a slow step of the staging phase. An upload or a wait for a lock is a separate phase.
+func (p *progress) activity(kind machine.ActivityKind, text string) {
+	switch kind {
+	case machine.Locked:
+		p.set("waiting for a lock", text)
+	case machine.Uploading:
+		p.set("uploading", text)
+	default:
+		p.set(applying, text)
+	}
+}
+
 func (p *progress) gate(ev rollout.Event) {
 	switch phase := p.phaseOf(ev); {
 	case ev.Phase == rollout.Waiting:

@@ -3,6 +3,7 @@ package recorder
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"slices"
 	"strings"
@@ -60,4 +61,48 @@ func TestProgress_NamesRemovedDynamicSetting(t *testing.T) {
 	if want := `WARN msg="m1: remove setting log.retention.ms`; !strings.Contains(out.String(), want) {
 		t.Errorf("got %q, want %q", &out, want)
 	}
+}
+
+func TestActivityDisplay(t *testing.T) {
+	upload := func(d *activityDisplay) {
+		for second := 3; second <= 25; second++ {
+			text := fmt.Sprintf("uploading kafka 1 to 3 machines: %d MiB of 90 MiB", second)
+			d.show(machine.Activity{Kind: machine.Uploading, Text: text, Took: time.Duration(second) * time.Second})
+			time.Sleep(activityInterval + time.Millisecond)
+		}
+		d.show(machine.Activity{Kind: machine.Working, Machine: "m1", Text: "create release kafka 1"})
+	}
+	const prefix = "cluster: uploading kafka 1 to 3 machines: "
+	t.Run("ops", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			var lines, statuses []string
+			upload(&activityDisplay{
+				line:   func(text string) { lines = append(lines, text) },
+				status: func(text string) { statuses = append(statuses, text) },
+			})
+			want := []string{
+				prefix + "3 MiB of 90 MiB (3s elapsed)",
+				prefix + "13 MiB of 90 MiB (13s elapsed)",
+				prefix + "23 MiB of 90 MiB (23s elapsed)",
+			}
+			if !slices.Equal(lines, want) || len(statuses) != 21 {
+				t.Errorf("got the lines %q and %d statuses, want %q and 21", lines, len(statuses), want)
+			}
+		})
+	})
+	t.Run("Pulumi CLI", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			shown := make(chan string, 100)
+			phases := newProgress(func(text string) { shown <- text })
+			upload(&activityDisplay{phases: phases})
+			phases.end()
+			for _, want := range []string{
+				prefix + "3 MiB of 90 MiB", prefix + "22 MiB of 90 MiB (20s elapsed)", "m1: create release kafka 1", "",
+			} {
+				if got := <-shown; got != want {
+					t.Errorf("got %q, want %q", got, want)
+				}
+			}
+		})
+	})
 }

@@ -85,6 +85,7 @@ func (w *writer) summary(d Document) {
 	}
 	w.line(0, "stack "+d.Stack+": "+text)
 	w.expiries(1, d.Expiries)
+	w.uploads(1, d)
 	for _, r := range d.Resources {
 		w.steps(1, r)
 	}
@@ -94,6 +95,17 @@ func (w *writer) summary(d Document) {
 			mark = w.style.Good
 		}
 		w.line(1, mark(string(i.Action)+"s")+" "+table.Clean(i.Service+" on "+strings.Join(i.Machines, ", ")))
+	}
+}
+
+// uploads writes the size of each release that is sent to the machines.
+func (w *writer) uploads(depth int, d Document) {
+	var plans []fleet.Plan
+	for _, r := range d.Resources {
+		plans = append(plans, r.Plan)
+	}
+	for _, text := range fleet.DescribeUploads(plans...) {
+		w.line(depth, table.Clean(text))
 	}
 }
 
