@@ -110,7 +110,11 @@ func LineOf(n *yaml.Node, path string) (line int) {
 		}
 		if n.Kind == yaml.MappingNode {
 			for entries := Entries(n); len(entries) >= 2 && !found; entries = entries[2:] {
-				enter(config.JoinPath("", entries[0].Value), entries[1], entries[0].Line)
+				name := config.JoinPath("", entries[0].Value)
+				if strings.HasPrefix(path, "[") { // a setting's name has brackets even if it has no dot
+					name = fmt.Sprintf("[%q]", entries[0].Value)
+				}
+				enter(name, entries[1], entries[0].Line)
 			}
 			continue
 		}

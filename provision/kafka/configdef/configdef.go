@@ -52,6 +52,8 @@ type Release struct {
 	features map[string]Feature
 	// borrowed is true if the table was generated from another patch release.
 	borrowed bool
+	// version is nil for ZooKeeper.
+	version []int
 }
 
 // Feature holds the levels of a feature such as metadata.version (KIP-584).
@@ -99,6 +101,7 @@ func Of(version string) Release {
 // "SCOPE NAME TYPE ACCEPTED DEFAULT".
 func parseTable(version, table string) Release {
 	r := Release{settings: map[Scope]map[string]definition{Broker: {}, Topic: {}, ZooKeeper: {}}, features: map[string]Feature{}}
+	r.version = versionNumbers(version)
 	level := func(text string) int16 {
 		n, _ := strconv.ParseInt(text, 10, 16) // the table is generated
 		return int16(n)
@@ -195,7 +198,7 @@ func (r Release) Suggestion(scope Scope, name string) string {
 		return "; did you mean " + short + "?" // the server adds this prefix itself
 	}
 	near := problem.Nearest(name, r.Names(scope))
-	if near == "" || near == name {
+	if near == "" || near == name || r.Obsolete(scope, name) {
 		return ""
 	}
 	return "; did you mean " + near + "?"
@@ -243,7 +246,9 @@ func (r Release) Validate(scope Scope, at string, settings map[string]string, pr
 		if slices.ContainsFunc(*problems, func(p problem.Problem) bool { return p.Path == path }) {
 			continue // this key was already reported, so its value is irrelevant
 		}
-		if scope == Topic && r.rejectsName(scope, name) {
+		if scope == Topic && r.Obsolete(scope, name) {
+			problems.Add(path, "not a setting of this version; delete it")
+		} else if scope == Topic && r.rejectsName(scope, name) {
 			problems.Add(path, "unknown topic setting%s", r.Suggestion(scope, name))
 		} else if err := r.Check(scope, name, settings[name]); err != nil {
 			problems.Add(path, "%q is not a valid value for this %s setting: %v", settings[name], scope.reader(), err)

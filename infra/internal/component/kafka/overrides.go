@@ -2,7 +2,6 @@ package kafka
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
@@ -18,7 +17,7 @@ func overridePath(i int) string { return fmt.Sprintf("kafka.overrides[%d]", i) }
 
 // checkOverrides checks the machines and the reserved settings of each override. Package kafka checks the values.
 func checkOverrides(c *validate.Checker, k *config.Kafka) {
-	managed := maps.Clone(managedSettings)
+	managed := managedSettingsOf(k)
 	managed["log.dir"], managed["log.dirs"] = "dataDirs", "dataDirs"
 	for i, o := range k.Overrides {
 		for n, name := range o.Machines {

@@ -3,6 +3,7 @@ package kafka
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math"
 	"regexp"
 	"slices"
@@ -27,6 +28,16 @@ var managedSettings = map[string]string{
 	"security.inter.broker.protocol": "kafka.listeners",
 	"zookeeper.connect":              "zookeeper.members and kafka.chroot", "zookeeper.contact": "zookeeper.members",
 	"log.dir": "kafka.dataDir", "log.dirs": "kafka.dataDir or, for multiple disks, kafka.dataDirs", "process.roles": "kafka.mode",
+}
+
+// managedSettingsOf returns a copy of managedSettings with the advice that fits the cluster's mode.
+func managedSettingsOf(k *config.Kafka) map[string]string {
+	managed := maps.Clone(managedSettings)
+	if k.Mode == string(kafka.KRaft) {
+		managed["zookeeper.connect"] = "leave it unset in KRaft mode"
+		managed["zookeeper.contact"] = "leave it unset in KRaft mode"
+	}
+	return managed
 }
 
 // Validate implements [component.Component].
@@ -58,12 +69,12 @@ func (Component) Validate(c *validate.Checker) {
 			layout.CheckPath(at, dir, &c.Problems)
 		}
 	}
-	c.Service("kafka", service, managedSettings)
+	c.Service("kafka", service, managedSettingsOf(k))
 	if k.DataDir != "" && len(k.DataDirs) > 0 {
 		c.Add("kafka.dataDir", "cannot be used together with kafka.dataDirs; remove one of them")
 	}
 	configdef.Of(k.Version).Validate(configdef.Broker, "kafka.config", k.Config, &c.Problems)
-	c.Settings("kafka.controllerConfig", k.ControllerConfig, managedSettings)
+	c.Settings("kafka.controllerConfig", k.ControllerConfig, managedSettingsOf(k))
 	configdef.Of(k.Version).Validate(configdef.Broker, "kafka.controllerConfig", k.ControllerConfig, &c.Problems)
 	checkOverrides(c, k)
 	CheckSecrets(c, k)

@@ -75,6 +75,8 @@ func ineffectiveSettingWarnings(k *config.Kafka, section string, settings config
 		case section == "kafka" && kafka.DeclaredThrottles(settings)[name] != "":
 		case strings.HasSuffix(name, ".replication.throttled.rate"):
 			warnings.Add(at, "has no effect unless it is a positive number of bytes per second under kafka.config (docs/topics.md#replication-throttles)")
+		case release.Obsolete(configdef.Broker, name):
+			warnings.Add(at, "not a setting of this version (Kafka %s); delete it", k.Version)
 		case near != "":
 			warnings.Add(at, "unknown broker setting for Kafka %s%s", k.Version, near)
 		}

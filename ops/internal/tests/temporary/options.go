@@ -66,7 +66,9 @@ func declare(o keeper.Options) (d declaration, err error) {
 func noteMisspellings(o keeper.Options) {
 	known := configdef.Of(o.Version)
 	for _, name := range slices.Sorted(maps.Keys(o.Config)) {
-		if similar := known.Suggestion(configdef.Broker, name); similar != "" && !known.Defines(configdef.Broker, name) {
+		similar := known.Suggestion(configdef.Broker, name)
+		misspelled := similar != "" && !known.Defines(configdef.Broker, name)
+		if misspelled || known.Obsolete(configdef.Broker, name) {
 			o.Say(fmt.Sprintf("Kafka %s has no broker setting %s%s", o.Version, name, similar))
 		}
 	}
