@@ -31,6 +31,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/types/known/emptypb"
 
+	stackprogram "weir/infra/internal/program"
 	"weir/infra/provider/internal/adapter"
 	"weir/infra/provider/internal/update"
 	"weir/provision/fleet"
@@ -135,6 +136,9 @@ func Run(ctx context.Context, cli CLI, sampler reassign.Sampler) error {
 		return err
 	}
 	defer env.Close()
+	if err := stackprogram.ExportStackSSHConfig(env.Project); err != nil {
+		return err
+	}
 	leave, err := env.update.Join(timeout.With(ctx, max(slow, 1)), os.Getppid())
 	if err != nil {
 		return hint.Wrap(err, "set TMPDIR to a writable local directory")

@@ -65,8 +65,8 @@ func TestSSHConfig_FillsInMissingSettings(t *testing.T) {
 
 func TestSSHConfig_ReportsUnsupportedDirectives(t *testing.T) {
 	const machines = "{name: a, address: 10.0.0.1}, {name: b, address: 10.0.0.2}"
-	_, err := withSSHConfig(t, "Host 10.0.0.2\n  ProxyCommand nc %h %p\n", machines, "")
-	if err == nil || !strings.Contains(err.Error(), "machines[1]: cannot use the connection settings from ssh.config") || !strings.Contains(err.Error(), "use ProxyJump") {
+	_, err := withSSHConfig(t, "Host 10.0.0.2\n  ProxyCommand -\n", machines, "")
+	if err == nil || !strings.Contains(err.Error(), "machines[1]: cannot use the connection settings from ssh.config") || !strings.Contains(err.Error(), "ProxyCommand") {
 		t.Errorf("got %v, want a problem of machines[1] that names ProxyCommand", err)
 	}
 	path := os.Getenv("PATH")

@@ -3559,7 +3559,7 @@ type ClusterMachine struct {
 	Rack *string `pulumi:"rack"`
 	// Names a machine that has been removed from the list. This machine takes over its ZooKeeper and broker IDs, and its replicas are rebuilt here. The key can remain after the replacement is complete.
 	Replaces *string `pulumi:"replaces"`
-	// The address for SSH connections. Defaults to the value of `address`.
+	// The address for SSH connections. It can be a loopback address, if `port` is forwarded to the machine. Defaults to the value of `address`.
 	SshAddress *string `pulumi:"sshAddress"`
 	// The SSH user on this machine. Defaults to the value of `ssh.user`.
 	User *string `pulumi:"user"`
@@ -3596,7 +3596,7 @@ type ClusterMachineArgs struct {
 	Rack pulumi.StringPtrInput `pulumi:"rack"`
 	// Names a machine that has been removed from the list. This machine takes over its ZooKeeper and broker IDs, and its replicas are rebuilt here. The key can remain after the replacement is complete.
 	Replaces pulumi.StringPtrInput `pulumi:"replaces"`
-	// The address for SSH connections. Defaults to the value of `address`.
+	// The address for SSH connections. It can be a loopback address, if `port` is forwarded to the machine. Defaults to the value of `address`.
 	SshAddress pulumi.StringPtrInput `pulumi:"sshAddress"`
 	// The SSH user on this machine. Defaults to the value of `ssh.user`.
 	User pulumi.StringPtrInput `pulumi:"user"`
@@ -3699,7 +3699,7 @@ func (o ClusterMachineOutput) Replaces() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterMachine) *string { return v.Replaces }).(pulumi.StringPtrOutput)
 }
 
-// The address for SSH connections. Defaults to the value of `address`.
+// The address for SSH connections. It can be a loopback address, if `port` is forwarded to the machine. Defaults to the value of `address`.
 func (o ClusterMachineOutput) SshAddress() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterMachine) *string { return v.SshAddress }).(pulumi.StringPtrOutput)
 }
@@ -5217,7 +5217,7 @@ func (o ClusterReleasePtrOutput) Sha256() pulumi.StringPtrOutput {
 type ClusterSSH struct {
 	// Offers the keys of the SSH agent at `$SSH_AUTH_SOCK`, starting with the one that matches `privateKeyFile`.
 	Agent *bool `pulumi:"agent"`
-	// The path of an OpenSSH client configuration, usually ~/.ssh/config, which supplies any settings not given here. Each machine is looked up by its `sshAddress` or `address`, as with `ssh ADDRESS`.
+	// The path of an OpenSSH client configuration, usually ~/.ssh/config, which supplies any settings not given here. Each machine is looked up by its `sshAddress` or `address`, as with `ssh ADDRESS`. A `ProxyCommand` cannot expand a host or user with shell metacharacters, use `ProxyUseFdpass`, or prompt under the Pulumi CLI.
 	Config *string `pulumi:"config"`
 	// Disables host key verification, so any host at a machine's address is trusted. Every run prints a warning.
 	InsecureIgnoreHostKey *bool `pulumi:"insecureIgnoreHostKey"`
@@ -5252,7 +5252,7 @@ type ClusterSSHInput interface {
 type ClusterSSHArgs struct {
 	// Offers the keys of the SSH agent at `$SSH_AUTH_SOCK`, starting with the one that matches `privateKeyFile`.
 	Agent pulumi.BoolPtrInput `pulumi:"agent"`
-	// The path of an OpenSSH client configuration, usually ~/.ssh/config, which supplies any settings not given here. Each machine is looked up by its `sshAddress` or `address`, as with `ssh ADDRESS`.
+	// The path of an OpenSSH client configuration, usually ~/.ssh/config, which supplies any settings not given here. Each machine is looked up by its `sshAddress` or `address`, as with `ssh ADDRESS`. A `ProxyCommand` cannot expand a host or user with shell metacharacters, use `ProxyUseFdpass`, or prompt under the Pulumi CLI.
 	Config pulumi.StringPtrInput `pulumi:"config"`
 	// Disables host key verification, so any host at a machine's address is trusted. Every run prints a warning.
 	InsecureIgnoreHostKey pulumi.BoolPtrInput `pulumi:"insecureIgnoreHostKey"`
@@ -5355,7 +5355,7 @@ func (o ClusterSSHOutput) Agent() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v ClusterSSH) *bool { return v.Agent }).(pulumi.BoolPtrOutput)
 }
 
-// The path of an OpenSSH client configuration, usually ~/.ssh/config, which supplies any settings not given here. Each machine is looked up by its `sshAddress` or `address`, as with `ssh ADDRESS`.
+// The path of an OpenSSH client configuration, usually ~/.ssh/config, which supplies any settings not given here. Each machine is looked up by its `sshAddress` or `address`, as with `ssh ADDRESS`. A `ProxyCommand` cannot expand a host or user with shell metacharacters, use `ProxyUseFdpass`, or prompt under the Pulumi CLI.
 func (o ClusterSSHOutput) Config() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterSSH) *string { return v.Config }).(pulumi.StringPtrOutput)
 }
@@ -5434,7 +5434,7 @@ func (o ClusterSSHPtrOutput) Agent() pulumi.BoolPtrOutput {
 	}).(pulumi.BoolPtrOutput)
 }
 
-// The path of an OpenSSH client configuration, usually ~/.ssh/config, which supplies any settings not given here. Each machine is looked up by its `sshAddress` or `address`, as with `ssh ADDRESS`.
+// The path of an OpenSSH client configuration, usually ~/.ssh/config, which supplies any settings not given here. Each machine is looked up by its `sshAddress` or `address`, as with `ssh ADDRESS`. A `ProxyCommand` cannot expand a host or user with shell metacharacters, use `ProxyUseFdpass`, or prompt under the Pulumi CLI.
 func (o ClusterSSHPtrOutput) Config() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *ClusterSSH) *string {
 		if v == nil {
@@ -7204,6 +7204,8 @@ type Connection struct {
 	PrivateKey *string `pulumi:"privateKey"`
 	// The path of a private key file.
 	PrivateKeyFile *string `pulumi:"privateKeyFile"`
+	// The host alias for which the OpenSSH configuration has a ProxyCommand, which then carries the connection. The file is `ssh.config` of the cluster or the Cluster resource, and otherwise $WEIR_SSH_CONFIG.
+	ProxyAlias *string `pulumi:"proxyAlias"`
 	// The publishedPort of the container's Machine resource. SSH then connects to that port on the loopback interface.
 	PublishedPort *int `pulumi:"publishedPort"`
 	// The path of a file that lists revoked host keys, one per line.
@@ -7260,6 +7262,8 @@ type ConnectionArgs struct {
 	PrivateKey pulumi.StringPtrInput `pulumi:"privateKey"`
 	// The path of a private key file.
 	PrivateKeyFile pulumi.StringPtrInput `pulumi:"privateKeyFile"`
+	// The host alias for which the OpenSSH configuration has a ProxyCommand, which then carries the connection. The file is `ssh.config` of the cluster or the Cluster resource, and otherwise $WEIR_SSH_CONFIG.
+	ProxyAlias pulumi.StringPtrInput `pulumi:"proxyAlias"`
 	// The publishedPort of the container's Machine resource. SSH then connects to that port on the loopback interface.
 	PublishedPort pulumi.IntPtrInput `pulumi:"publishedPort"`
 	// The path of a file that lists revoked host keys, one per line.
@@ -7430,6 +7434,11 @@ func (o ConnectionOutput) PrivateKey() pulumi.StringPtrOutput {
 // The path of a private key file.
 func (o ConnectionOutput) PrivateKeyFile() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v Connection) *string { return v.PrivateKeyFile }).(pulumi.StringPtrOutput)
+}
+
+// The host alias for which the OpenSSH configuration has a ProxyCommand, which then carries the connection. The file is `ssh.config` of the cluster or the Cluster resource, and otherwise $WEIR_SSH_CONFIG.
+func (o ConnectionOutput) ProxyAlias() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v Connection) *string { return v.ProxyAlias }).(pulumi.StringPtrOutput)
 }
 
 // The publishedPort of the container's Machine resource. SSH then connects to that port on the loopback interface.
@@ -7643,6 +7652,16 @@ func (o ConnectionPtrOutput) PrivateKeyFile() pulumi.StringPtrOutput {
 			return nil
 		}
 		return v.PrivateKeyFile
+	}).(pulumi.StringPtrOutput)
+}
+
+// The host alias for which the OpenSSH configuration has a ProxyCommand, which then carries the connection. The file is `ssh.config` of the cluster or the Cluster resource, and otherwise $WEIR_SSH_CONFIG.
+func (o ConnectionPtrOutput) ProxyAlias() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v *Connection) *string {
+		if v == nil {
+			return nil
+		}
+		return v.ProxyAlias
 	}).(pulumi.StringPtrOutput)
 }
 

@@ -578,6 +578,7 @@ func (c Cluster) declared() ([]byte, error) {
 	c.eachHost(func(h *remote.Host) {
 		h.User, h.PrivateKeyFile, h.PassphraseFile, h.Agent, h.AgentSocket, h.IdentitiesOnly = "", "", "", false, "", false
 		h.KnownHosts, h.HostKeyAlias, h.RevokedHostKeys = "", "", ""
+		h.ProxyAlias = ""
 	})
 	if c.Kafka != nil && c.Kafka.TLS != nil {
 		k, t := *c.Kafka, *c.Kafka.TLS

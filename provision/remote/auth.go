@@ -23,6 +23,7 @@ type credentials struct {
 	agent   net.Conn
 	// unusable holds the reason for each optional key that was skipped.
 	unusable []string
+	keys     keyCounter
 }
 
 // newCredentials loads the Host's credentials. Agent keys and key files are combined into a single method,
@@ -35,7 +36,7 @@ func newCredentials(ctx context.Context, h Host) (*credentials, error) {
 		return nil, err
 	}
 	if len(signers) > 0 {
-		c.methods = append(c.methods, ssh.PublicKeys(signers...))
+		c.methods = append(c.methods, ssh.PublicKeys(c.keys.wrap(signers)...))
 	}
 	if h.Password != "" {
 		c.methods = append(c.methods, ssh.Password(h.Password), ssh.KeyboardInteractive(passwordChallenge(h.Password)))
@@ -44,6 +45,20 @@ func newCredentials(ctx context.Context, h Host) (*credentials, error) {
 		return nil, ErrNoCredentials
 	}
 	return c, nil
+}
+
+// maxAuthTriesNotice is the reason with which sshd disconnects; see auth_maxtries_exceeded in auth.c. x/crypto exposes
+// it only as text.
+const maxAuthTriesNotice = "too many authentication failures"
+
+// rejected returns the error for a handshake that failed with err during authentication.
+func (c *credentials) rejected(user string, tried, allowed []string, err error) *AuthError {
+	return &AuthError{
+		User: user, Tried: tried, Allowed: allowed, Unusable: c.unusable,
+		Keys: c.keys.total, OfferedKeys: c.keys.offered,
+		TooManyAttempts: strings.Contains(strings.ToLower(err.Error()), maxAuthTriesNotice),
+		Err:             err,
+	}
 }
 
 // publicKeys returns the signers to offer, in the same order as OpenSSH (pubkey_prepare): configured keys that

@@ -311,8 +311,11 @@ func (l Logins) Of(h Host) Host {
 		jump := l.Of(*h.Jump)
 		h.Jump = &jump
 	}
+	if l.fallback != nil { // all hosts of a stack file share it
+		h.SSHConfigFile = cmp.Or(h.SSHConfigFile, l.fallback.SSHConfigFile)
+	}
 	if now := l.byAddress[h.hostport()]; now != nil {
-		return h.WithLogin(*now)
+		return h.WithLogin(*now).withProxyOf(*now)
 	}
 	if l.fallback == nil || h.CanReadKey() {
 		return h

@@ -47,13 +47,20 @@ func dial(ctx context.Context, h Host, o *options) (*Client, error) {
 	if err != nil {
 		_ = conn.Close()
 		release()
-		return nil, h.connectError(err)
+		return nil, h.connectError(withProxyStderr(conn.Conn, err))
 	}
 	return newClient(h, o, client, conn, release), nil
 }
 
-// connect opens the TCP connection, either directly or through the jump host.
+// connect opens the TCP connection, either directly or through the jump host, or starts the ProxyCommand.
 func connect(ctx context.Context, h Host, o *options) (*watchedConn, func(), error) {
+	if h.ProxyAlias != "" {
+		conn, err := startProxy(h)
+		if err != nil {
+			return nil, nil, h.connectError(err)
+		}
+		return watch(conn), func() {}, nil
+	}
 	via, release := Direct(o.dialer, o.networks, h), func() {}
 	if h.Jump != nil {
 		var err error
@@ -150,7 +157,7 @@ func (l *login) cause(ctx context.Context, err error) error {
 	case errors.As(err, &algorithms):
 		return err
 	case l.authenticating && !errors.As(err, &network) && !errors.Is(err, io.EOF):
-		return &AuthError{User: l.host.user(), Tried: l.tried, Allowed: l.allowed, Unusable: l.creds.unusable, Err: err}
+		return l.creds.rejected(l.host.user(), l.tried, l.allowed, err)
 	}
 	return unreachable(ctx, err)
 }

@@ -91,6 +91,8 @@ func (h Host) hint(err error) string {
 		return "set privateKeyFile, agent or password"
 	case errors.Is(err, ErrPassphraseMissing):
 		return "set passphrase or passphraseFile, or load the key with `ssh-add` and set agent: true"
+	case errors.Is(err, ErrNoSSHConfig):
+		return "set " + SSHConfigVariable + " to the path of your OpenSSH configuration (docs/ssh.md#proxycommand)"
 	case errors.Is(err, ErrAgentOnly):
 		return "load the private key into an agent with `ssh-add`"
 	case errors.As(err, &mismatch):
@@ -107,6 +109,8 @@ func (h Host) hint(err error) string {
 		return gone.hint(h.Name)
 	case errors.Is(err, ErrDropped):
 		return "wait and try again; after several failed logins, sshd blocks an address for up to 10 minutes (PerSourcePenalties; docs/ssh.md#sshd-requirements)"
+	case errors.As(err, &unreachable) && h.ProxyAlias != "":
+		return "check that the ProxyCommand works and the machine is up: " + h.SSHCommand("")
 	case errors.As(err, &unreachable):
 		return "check that the machine is up and sshd is listening: " + h.SSHCommand("")
 	}
@@ -114,10 +118,13 @@ func (h Host) hint(err error) string {
 }
 
 func (h Host) authHint(e *AuthError) string {
-	for _, method := range e.Tried {
-		if method == "publickey" {
-			return "check that the public key is in ~" + e.User + "/.ssh/authorized_keys on the machine; if your agent has many keys, set privateKeyFile to avoid exceeding MaxAuthTries"
-		}
+	switch {
+	case e.keysRemain():
+		return "set privateKeyFile to the authorized key, or to its .pub file if only the agent has it, and remove agent: true"
+	case e.OfferedKeys > 0:
+		return "check that the public key is in ~" + e.User + "/.ssh/authorized_keys on the machine"
+	case h.Agent && e.Keys == 0 && h.Password == "":
+		return "the agent has no keys; load one with `ssh-add`"
 	}
 	return "check the user name and password, and that sshd allows this authentication method"
 }
@@ -143,8 +150,13 @@ func (h Host) mismatchHint(e *HostKeyError) string {
 }
 
 // keyscan returns the command that prints the machine's host keys. The command runs on the jump host, if there
-// is one.
+// is one. ssh-keyscan cannot use a ProxyCommand, so ssh then records the key in a temporary file without logging in.
 func (h Host) keyscan() string {
+	if h.ProxyAlias != "" {
+		target := Host{Port: h.Port, User: h.User, ProxyAlias: h.ProxyAlias, SSHConfigFile: h.SSHConfigFile}
+		args := target.sshArgs(0, "-o", "StrictHostKeyChecking=accept-new", "-o", "PreferredAuthentications=none")
+		return `(f=$(mktemp); ssh -o UserKnownHostsFile="$f" ` + QuoteAll(args[1:]...) + ` 2>/dev/null; cat "$f"; rm "$f")`
+	}
 	scan := QuoteAll("ssh-keyscan", "-p", h.port(), h.bareAddress())
 	if h.Jump == nil {
 		return scan
@@ -158,6 +170,14 @@ func (h Host) keyscanFor(name string) string {
 		return h.keyscan()
 	}
 	return h.keyscan() + " | sed 's/^[^ ]*/" + strings.NewReplacer("/", `\/`, "'", "").Replace(name) + "/'"
+}
+
+// FirstHop returns the host to which this host connects first: the outermost jump host, or else h.
+func (h Host) FirstHop() Host {
+	for depth := 0; h.Jump != nil && depth < maxJumps; depth++ {
+		h = *h.Jump
+	}
+	return h
 }
 
 // JumpOption returns the jump hosts in connection order, formatted for ssh -J. It returns "" if there are none.

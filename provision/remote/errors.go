@@ -32,6 +32,7 @@ var (
 	ErrSudoNeedsTerminal = errors.New("sudo requires a terminal")
 	ErrSudoWrongPassword = errors.New("sudo rejected the password")
 	ErrNotInSudoers      = errors.New("the user is not allowed to use sudo")
+	ErrSudoCommandList   = errors.New("sudo allows only some commands, but weir runs shell scripts as root")
 	ErrSudoRefused       = errors.New("sudo failed")
 )
 
@@ -105,12 +106,30 @@ type AuthError struct {
 	Allowed []string
 	// Unusable are the keys that could not be offered, each with the reason.
 	Unusable []string
-	Err      error
+	// Keys is the number of usable keys, of which OfferedKeys were offered.
+	Keys, OfferedKeys int
+	// TooManyAttempts is true if sshd closed the connection because of its MaxAuthTries.
+	TooManyAttempts bool
+	Err             error
+}
+
+// keysRemain reports whether sshd closed the connection before all keys were offered.
+func (e *AuthError) keysRemain() bool {
+	return e.TooManyAttempts && e.OfferedKeys > 0 && e.OfferedKeys < e.Keys
+}
+
+func (e *AuthError) reason() string {
+	switch {
+	case e.keysRemain():
+		return fmt.Sprintf("sshd closed the connection after %d of %d keys (MaxAuthTries)", e.OfferedKeys, e.Keys)
+	case e.TooManyAttempts:
+		return "sshd closed the connection after too many failed attempts (MaxAuthTries)"
+	}
+	return fmt.Sprintf("tried %s; the server accepts %s", list(e.Tried), Plain(list(e.Allowed)))
 }
 
 func (e *AuthError) Error() string {
-	s := fmt.Sprintf("authentication failed for user %s: tried %s; the server accepts %s",
-		e.User, list(e.Tried), Plain(list(e.Allowed)))
+	s := fmt.Sprintf("authentication failed for user %s: %s", e.User, e.reason())
 	if len(e.Unusable) > 0 {
 		s += "; skipped keys: " + strings.Join(e.Unusable, ", ")
 	}
@@ -133,6 +152,9 @@ func (e *SudoError) Error() string { return e.Cause() + "; " + e.Hint() }
 // Cause returns the error message without the advice.
 func (e *SudoError) Cause() string {
 	s := fmt.Sprintf("user %s cannot become root: %v", e.User, e.Err)
+	if e.Err == ErrSudoCommandList { // sudo's own message is about the password
+		return s
+	}
 	if stderr := SummarizeStderr(e.Stderr); stderr != "" {
 		s += " (" + stderr + ")"
 	}
@@ -184,6 +206,8 @@ func (e *SudoError) Hint() string {
 		return "run visudo as root on the machine and add this line: Defaults:" + sudoersName(e.User) + " !requiretty"
 	case ErrSudoWrongPassword:
 		return "sudo expects the user's password, or root's if sudoers sets targetpw or rootpw (as on openSUSE); update it with `ops secret set sudoPassword`"
+	case ErrSudoCommandList:
+		return "run visudo as root on the machine and add this line: " + sudoersName(e.User) + " ALL=(root) NOPASSWD: ALL"
 	case ErrNotInSudoers:
 		return "add the user to the sudo group (wheel on Red Hat), or connect as root"
 	}

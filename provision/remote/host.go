@@ -76,6 +76,13 @@ type Host struct {
 	// address stays the same. It is empty if the machine is not tracked.
 	InstanceID string `json:"instanceId,omitempty"`
 
+	// ProxyAlias, if set, is the host alias for which the OpenSSH configuration has a ProxyCommand. That command
+	// carries the connection, and Jump is not used.
+	ProxyAlias string `json:"proxyAlias,omitempty"`
+	// SSHConfigFile is the path of that configuration. It defaults to $WEIR_SSH_CONFIG. Neither the path nor the
+	// command is ever stored, so that a state or an inventory cannot choose what runs on this host.
+	SSHConfigFile string `json:"-"`
+
 	// Jump, if set, is the jump host through which this machine is reached.
 	Jump *Host `json:"jump,omitempty"`
 }

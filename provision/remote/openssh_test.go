@@ -126,7 +126,9 @@ func TestComplete_ReportsUnsupportedOpenSSHSettings(t *testing.T) {
 		fails        bool
 	}{
 		"a line that ssh rejects":    {"Port 70000", "line 3: Bad port '70000'", true},
-		"a proxy command":            {"ProxyCommand nc %h %p", "ProxyCommand nc %h %p is not supported; use ProxyJump", true},
+		"an unknown proxy token":     {"ProxyCommand nc %d", `unknown token "%d"`, true},
+		"a proxy that passes an fd":  {"ProxyCommand nc -F %h %p\n  ProxyUseFdpass yes", "ProxyUseFdpass is not supported", true},
+		"standard input as a proxy":  {"ProxyCommand -", "ProxyCommand - is not supported", true},
 		"ciphers":                    {"Ciphers aes128-ctr", "ignoring unsupported option Ciphers aes128-ctr", false},
 		"host key checking disabled": {"StrictHostKeyChecking no", "ignoring StrictHostKeyChecking no: host keys are always verified", false},
 		"only supported options":     {"StrictHostKeyChecking yes\n  CertificateFile HOME/.ssh/two-cert.pub\n  GlobalKnownHostsFile HOME/known/system", "", false},

@@ -30,5 +30,5 @@ func (p *Pool) ScanKey(ctx context.Context, h Host) (ssh.PublicKey, error) {
 	if scanned, ok := errors.AsType[*scannedKey](err); ok {
 		return scanned.key, nil
 	}
-	return nil, h.connectError(err)
+	return nil, h.connectError(withProxyStderr(conn.Conn, err))
 }

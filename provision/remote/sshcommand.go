@@ -28,32 +28,37 @@ func (h Host) sshArgs(depth int, extra ...string) []string {
 		args = append(args, "-p", h.port())
 	}
 	switch {
+	case h.ProxyAlias != "":
+		return slices.Concat(args, extra, []string{h.user() + "@" + h.ProxyAlias})
 	case h.Jump == nil || depth >= maxJumps:
 	case !h.jumpsNeedOptions():
 		args = append(args, "-J", h.JumpOption())
 	default: // ssh does not apply command-line options to the hosts of -J
-		args = append(args, "-o", "ProxyCommand="+proxyCommand(h.Jump.sshArgs(depth+1, "-W", h.hostport())))
+		args = append(args, "-o", proxyOption(h.Jump.sshArgs(depth+1, "-W", h.hostport())))
 	}
 	return slices.Concat(args, extra, []string{h.user() + "@" + h.bareAddress()})
 }
 
-// proxyCommand quotes a command for ssh, which expands % and then passes it to a shell. ssh rejects
+// proxyOption quotes a command for ssh, which expands % and then passes it to a shell. ssh rejects
 // a quoted backslash before a quote, which nested calls of Quote would produce.
-func proxyCommand(args []string) string {
-	return strings.NewReplacer(`'\''`, `'"'"'`, "%", "%%").Replace(QuoteAll(args...))
+func proxyOption(args []string) string {
+	return "ProxyCommand=" + strings.NewReplacer(`'\''`, `'"'"'`, "%", "%%").Replace(QuoteAll(args...))
 }
 
 func (h Host) jumpsNeedOptions() bool {
 	for j, depth := h.Jump, 0; j != nil && depth < maxJumps; j, depth = j.Jump, depth+1 {
-		if len(j.sshOptions()) > 0 {
+		if j.ProxyAlias != "" || len(j.sshOptions()) > 0 {
 			return true
 		}
 	}
 	return false
 }
 
-// sshOptions returns the options that select the client's keys and the host's expected keys.
+// sshOptions returns the options that select the ProxyCommand, the client's keys and the host's expected keys.
 func (h Host) sshOptions() (options []string) {
+	if file := h.sshConfigFile(); h.ProxyAlias != "" && file != "" {
+		options = append(options, "-F", file)
+	}
 	for _, key := range Paths(h.PrivateKeyFile) {
 		if strings.HasSuffix(key, "-cert.pub") {
 			options = append(options, "-o", "CertificateFile="+optionWords([]string{key}))

@@ -17,9 +17,8 @@ import (
 
 // SSHConfig is an OpenSSH client configuration; see ssh_config(5). weir supports Host and "Match host" blocks,
 // Include, and the keywords HostName, Port, User, IdentityFile, IdentitiesOnly, IdentityAgent, ProxyJump,
-// HostKeyAlias, UserKnownHostsFile and RevokedHostKeys. Other keywords that affect routing or host verification
-// are reported and ignored. ProxyCommand is an error, as are other kinds of Match blocks, which cannot be
-// evaluated.
+// ProxyCommand, HostKeyAlias, UserKnownHostsFile and RevokedHostKeys. Other keywords that affect routing or host
+// verification are reported and ignored. Other kinds of Match blocks are an error, because they cannot be evaluated.
 //
 // If the OpenSSH client is installed, the configuration is resolved with ssh -G instead, which handles all
 // blocks, includes, tokens and quoting.
@@ -101,6 +100,7 @@ func (r *resolver) get(keyword string) string {
 }
 
 func (r *resolver) complete(h Host, jumps bool) (Host, error) {
+	h.SSHConfigFile = r.file
 	base := h
 	steps := []func(*Host) error{r.address, r.hostKeys, r.identity}
 	if r.client != nil {
@@ -232,13 +232,13 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// jump applies ProxyJump. The last host in the list connects to the machine, and the first is reached according
-// to its own entry in the configuration.
+// jump applies ProxyCommand or ProxyJump. The last host in the list of ProxyJump connects to the machine, and the first
+// is reached according to its own entry in the configuration.
 func (r *resolver) jump(h *Host, login Host) error {
-	list := r.get("ProxyJump")
-	if command := r.get("ProxyCommand"); command != "" && list == "" {
-		return fmt.Errorf("ProxyCommand %s is not supported; use ProxyJump, or set the jump host in the stack file", command)
+	if command := r.proxyCommand(); command != "" {
+		return r.useProxyCommand(h, command)
 	}
+	list := r.proxyJump()
 	if list == "" {
 		return nil
 	}

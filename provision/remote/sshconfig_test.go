@@ -158,6 +158,7 @@ func compare(t *testing.T, got, want remote.Host) {
 	for at := "the host"; ; at = "the jump host of " + at {
 		g, w := got, want
 		g.Jump, w.Jump = nil, nil
+		g.SSHConfigFile = ""
 		if g != w {
 			t.Errorf("%s:\ngot  %+v\nwant %+v", at, g, w)
 		}
@@ -238,7 +239,9 @@ func TestComplete_ReportsUnsupportedSettings(t *testing.T) {
 		want   string
 		fails  bool
 	}{
-		"a proxy command":            {"ProxyCommand nc %h %p", "ProxyCommand nc %h %p is not supported; use ProxyJump", true},
+		"an unknown proxy token":     {"ProxyCommand nc %d", `unknown token "%d"`, true},
+		"a proxy that passes an fd":  {"ProxyCommand nc -F %h %p\n  ProxyUseFdpass yes", "ProxyUseFdpass is not supported", true},
+		"standard input as a proxy":  {"ProxyCommand -", "ProxyCommand - is not supported", true},
 		"a loop of jump hosts":       {"ProxyJump db", "for a loop", true},
 		"a jump host without a name": {"ProxyJump me@", "ProxyJump is missing a host name", true},
 		"an invalid jump host port":  {"ProxyJump gate:ssh", `invalid port "ssh"`, true},

@@ -8,15 +8,21 @@ import (
 	"strings"
 )
 
-// sudoMissing is the probe's exit code if sudo is not installed. sudo itself exits with 1.
-const sudoMissing = 3
+// The probe's exit codes if sudo is not installed, and if its rules list only some commands. sudo itself exits with 1.
+const (
+	sudoMissing     = 3
+	sudoCommandList = 4
+)
 
 const (
-	// probeFree checks whether sudo works without a password. -k ignores cached credentials.
-	probeFree = `command -v sudo >/dev/null || exit 3; exec sudo -n -k -- true`
+	// probeFree checks whether sudo works without a password. -k ignores cached credentials. It runs the same
+	// programs as a script, because sudoers may allow only some. sudo asks for a password before it refuses a
+	// command, so only its list of rules, without their run-as users, shows whether a password would help.
+	probeFree = `command -v sudo >/dev/null || exit 3; sudo -n -k -- env LC_ALL=C sh -c true && exit; ` +
+		`rules=$(sudo -n -l 2>/dev/null) || exit 1; echo "$rules" | sed "s/([^)]*)//g" | grep -qw ALL || exit 4; exit 1`
 	// probePassword tries a password exactly once. The input ends after the password, so sudo cannot consume
 	// further lines as retries.
-	probePassword = `exec sudo -S -k -p "" -- true`
+	probePassword = `exec sudo -S -k -p "" -- env LC_ALL=C sh -c true`
 )
 
 // sudoState caches how to become root on this connection.
@@ -73,8 +79,10 @@ func (c *Client) probeSudo(ctx context.Context) (become, error) {
 		return become{prefix: []string{"sudo", "-S", "-k", "-p", "", "--"}, password: password}, nil
 	case !errors.As(err, &failed) || failed.ExitCode < 0:
 		return become{}, err
+	case cause != ErrSudoCommandList:
+		cause = sudoCause(failed)
 	}
-	return become{}, &SudoError{User: c.host.user(), Stderr: stderr, Err: sudoCause(failed)}
+	return become{}, &SudoError{User: c.host.user(), Stderr: stderr, Err: cause}
 }
 
 func (c *Client) probe(ctx context.Context, program, input string) (stderr string, err error) {
@@ -96,6 +104,9 @@ func (c *Client) probe(ctx context.Context, program, input string) (stderr strin
 // recognizes the English (LC_ALL=C) messages of sudo 1.8 to 1.9 and of sudo-rs, and returns ErrSudoRefused for
 // anything else.
 func sudoCause(e *CommandError) error {
+	if e.ExitCode == sudoCommandList {
+		return ErrSudoCommandList
+	}
 	stderr := strings.ToLower(e.Stderr)
 	for _, known := range []struct {
 		words string
@@ -103,6 +114,7 @@ func sudoCause(e *CommandError) error {
 	}{
 		{"not in the sudoers", ErrNotInSudoers},
 		{"may not run sudo", ErrNotInSudoers},
+		{"not allowed to execute", ErrSudoCommandList},
 		{"not allowed to", ErrNotInSudoers},
 		{"i'm afraid i can't do that", ErrNotInSudoers},
 		{"must have a tty", ErrSudoNeedsTerminal},

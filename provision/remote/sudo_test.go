@@ -21,11 +21,17 @@ while :; do
   -n) noask=1; shift ;;
   -k) shift ;;
   -p) shift 2 ;;
+  -l) [ -n "$FAKE_SUDO_RULES" ] && printf 'User fams may run the following commands:\n  %s\n' "$FAKE_SUDO_RULES"; exit ;;
   --) shift; break ;;
   *) break ;;
   esac
 done
 [ -z "$FAKE_SUDO_TTY" ] || { echo "sudo: sorry, you must have a tty to run sudo" >&2; exit 1; }
+case $FAKE_SUDO_RULES in *"/usr/bin/$1"*) exec "$@" ;; esac
+if [ -n "$FAKE_SUDO_FORBIDDEN" ] && [ -z "$noask" ]; then
+  read -r password
+  echo "Sorry, user fams is not allowed to execute '$*' as root on db-1." >&2; exit 1
+fi
 if [ -n "$FAKE_SUDO_STRANGER" ] && [ -z "$noask" ]; then
   read -r password
   echo "fams is not in the sudoers file." >&2; exit 1
@@ -124,6 +130,32 @@ func TestRun_SudoErrors(t *testing.T) {
 				if !strings.Contains(err.Error(), want) {
 					t.Errorf("the message lacks %q: %v", want, err)
 				}
+			}
+		})
+	}
+}
+
+func TestRun_SudoAllowsOnlySomeCommands(t *testing.T) {
+	const commands = "FAKE_SUDO_RULES=(ALL : ALL) NOPASSWD: /usr/bin/systemctl, /usr/bin/true"
+	const rule = "add this line: fams ALL=(root) NOPASSWD: ALL"
+	for name, test := range map[string]struct{ env, password, want string }{
+		"without a password":             {commands, "", rule},
+		"with a wrong password":          {commands, "wrong", rule},
+		"with rules that need one":       {"FAKE_SUDO_FORBIDDEN=1", secret, rule},
+		"with a rule for other commands": {commands + "\n  (ALL : ALL) ALL", "", "`ops secret set sudoPassword`"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			env := []string{test.env, "FAKE_SUDO_PASSWORD=" + secret, sudoPath(t)}
+			h := remotetest.Start(t, remotetest.Config{User: "fams", Env: env}).Host()
+			h.SudoPassword = test.password
+			pool := remote.NewPool()
+			defer pool.Close()
+			_, err := pool.On(h).Run(t.Context(), remote.Script{Text: "true", Root: true})
+			if !as[*remote.SudoError](err) || !strings.Contains(err.Error(), test.want) {
+				t.Fatalf("got %v, want a SudoError with %q", err, test.want)
+			}
+			if test.want == rule && strings.Contains(err.Error(), "password") {
+				t.Errorf("got %v, want no mention of a password", err)
 			}
 		})
 	}

@@ -91,6 +91,9 @@ func (in *inputs) declaration(ctx *pulumi.Context, root, name string) (*declare.
 	if err != nil {
 		return nil, err
 	}
+	if err := program.ExportSSHConfig(cfg); err != nil {
+		return nil, err
+	}
 	merged, err := parse.Merged(string(in.given), cfg.Included) // a repair ignores edits in those files too
 	if err != nil {
 		return nil, err

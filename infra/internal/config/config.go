@@ -119,7 +119,8 @@ type Machine struct {
 	// broker IDs, and its replicas are rebuilt here. The key can remain after the replacement is complete.
 	// Optional.
 	Replaces string `yaml:"replaces"`
-	// SSHAddress is the address for SSH connections. Defaults to the value of `address`.
+	// SSHAddress is the address for SSH connections. It can be a loopback address, if `port` is forwarded to the
+	// machine. Defaults to the value of `address`.
 	SSHAddress string `yaml:"sshAddress"`
 	// Port is the SSH port of this machine. Defaults to the value of `ssh.port`.
 	Port int `yaml:"port"`
@@ -159,7 +160,8 @@ type SSH struct {
 	Agent bool `yaml:"agent"`
 	// Config is the path of an OpenSSH client configuration, usually ~/.ssh/config, which supplies any settings
 	// not given here. Each machine is looked up by its `sshAddress` or `address`, as with `ssh ADDRESS`.
-	// Optional.
+	// A `ProxyCommand` cannot expand a host or user with shell metacharacters, use `ProxyUseFdpass`, or prompt under
+	// the Pulumi CLI. Optional.
 	Config string `yaml:"config"`
 	// KnownHosts is the path of an OpenSSH known_hosts file, which is used to verify the machines that have no
 	// `hostKey`. Optional.

@@ -22,7 +22,7 @@ const lostDialTimeout = time.Second
 // jump host are not checked.
 func (a *App) ReturnedMachines(ctx context.Context, lost []state.Lost) []string {
 	all := parallel.Map(lost, func(m state.Lost) string {
-		if m.Connection.Jump != nil {
+		if m.Connection.Jump != nil || m.Connection.ProxyAlias != "" {
 			return ""
 		}
 		dialer := cmp.Or[remote.Dialer](a.Network, &net.Dialer{Timeout: lostDialTimeout})

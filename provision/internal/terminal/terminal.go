@@ -16,7 +16,15 @@ import (
 // [exec.CommandContext].
 func Detach(c *exec.Cmd) {
 	c.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	c.Cancel = func() error { return syscall.Kill(-c.Process.Pid, syscall.SIGKILL) }
+	c.Cancel = func() error { return Signal(c, syscall.SIGKILL) }
+}
+
+// Signal sends a signal to a started command, and also to its children if it is detached.
+func Signal(c *exec.Cmd, signal syscall.Signal) error {
+	if c.SysProcAttr != nil && c.SysProcAttr.Setsid {
+		return syscall.Kill(-c.Process.Pid, signal)
+	}
+	return c.Process.Signal(signal)
 }
 
 // ShareOrDetach lets c prompt if this process is in the foreground of a terminal, and otherwise calls [Detach]. A Pulumi

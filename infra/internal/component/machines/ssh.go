@@ -113,12 +113,30 @@ func checkAuthentication(c *validate.Checker) {
 
 // checkResolvedHosts checks that the OpenSSH configuration yields a usable connection for each machine.
 func checkResolvedHosts(c *validate.Checker) {
+	var earlier []remote.Host
 	for i, m := range c.Config.Machines {
 		if m.Container {
 			continue
 		}
 		if err := c.Config.CheckHost(m); err != nil {
 			c.Add(fmt.Sprintf("machines[%d]", i), "cannot use the connection settings from ssh.config: %v", err)
+			continue
+		}
+		h := c.Config.Host(c.Source.Root, m)
+		checkProxiedEndpoint(c, fmt.Sprintf("machines[%d]", i), h, earlier)
+		earlier = append(earlier, h)
+	}
+}
+
+// checkProxiedEndpoint rejects machines that differ only in their ProxyCommand. The state identifies a machine by its
+// SSH address and port, so weir would connect to the wrong one.
+func checkProxiedEndpoint(c *validate.Checker, path string, h remote.Host, earlier []remote.Host) {
+	for _, other := range earlier {
+		proxied := h.ProxyAlias != "" || other.ProxyAlias != ""
+		if proxied && h.Address == other.Address && h.Port == other.Port {
+			c.Add(path, "has the same HostName and Port in ssh.config as machine %s; give each machine its own HostName, "+
+				"even if the ProxyCommand ignores it", other.Name)
+			return
 		}
 	}
 }
@@ -128,7 +146,7 @@ func checkJump(c *validate.Checker, path string, j *config.Jump) {
 		return
 	}
 	s := c.Config.SSH
-	j.Address = checkJumpAddress(c, path+".address", j.Address)
+	j.Address = checkSSHAddress(c, path+".address", j.Address)
 	j.User = cmp.Or(j.User, s.User)
 	c.Port(path+".port", &j.Port, sshPort(c, 0))
 	checkUser(c, path+".user", j.User)
@@ -140,9 +158,9 @@ func checkJump(c *validate.Checker, path string, j *config.Jump) {
 	checkJump(c, path+".jump", j.Jump)
 }
 
-// checkJumpAddress validates a jump host's address. Loopback addresses are allowed, because the jump host may be
-// reached through a local tunnel.
-func checkJumpAddress(c *validate.Checker, path, address string) string {
+// checkSSHAddress validates an address that only SSH uses. Loopback addresses are allowed, because the host may be
+// reached through a forwarded local port.
+func checkSSHAddress(c *validate.Checker, path, address string) string {
 	if ip, err := netip.ParseAddr(address); err == nil && ip.IsLoopback() {
 		return ip.String()
 	}

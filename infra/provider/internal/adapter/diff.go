@@ -40,8 +40,11 @@ func WithDiff(provider p.Provider, traits Lookup, ignoreLogins bool) p.Provider 
 	return provider
 }
 
-// loginKeys are the connection properties that vary between operators: the SSH user, keys and agent.
-var loginKeys = []string{"privateKey", "passphrase", "privateKeyFile", "passphraseFile", "knownHosts", "revokedHostKeys", "hostKeyAlias", "agent", "agentSocket", "identitiesOnly", "user"}
+// loginKeys are the connection properties that vary between operators: the SSH user, keys, agent and proxy.
+var loginKeys = []string{
+	"privateKey", "passphrase", "privateKeyFile", "passphraseFile", "knownHosts", "revokedHostKeys", "hostKeyAlias",
+	"agent", "agentSocket", "identitiesOnly", "user", "proxyAlias",
+}
 
 func withoutLogins(m property.Map) property.Map {
 	return Transform("", property.New(m), func(key string, v property.Value) property.Value {

@@ -52,6 +52,9 @@ type Connection struct {
 	// The ID of the virtual machine. A different value means that the machine was replaced, even if its address is
 	// the same. Services that still run on the old machine are stopped before they start on the new one.
 	InstanceID *string `pulumi:"instanceId,optional"`
+	// The host alias for which the OpenSSH configuration has a ProxyCommand, which then carries the connection. The
+	// file is `ssh.config` of the stack file or the Cluster resource, and otherwise $WEIR_SSH_CONFIG.
+	ProxyAlias *string `pulumi:"proxyAlias,optional"`
 	// The jump host used to reach this machine. It may itself have a jump host.
 	Jump *Connection `pulumi:"jump,optional"`
 }

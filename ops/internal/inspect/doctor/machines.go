@@ -103,8 +103,12 @@ func (r *Report) machine(ctx context.Context, s *opsconn.Session, name string, e
 		return
 	}
 	out, err := s.Run(ctx, name, remote.Script{Step: "become root", Text: rootText, Root: true, Limit: 1 << 10})
+	if sudo, refused := errors.AsType[*remote.SudoError](err); refused {
+		r.add("machine", name, Bad, sudo.Cause(), sudo.Hint())
+		return
+	}
 	if err != nil {
-		r.add("machine", name, Bad, remote.Reason(err), "if sudo requires a password, set it with `ops secret set sudoPassword`")
+		r.add("machine", name, Bad, remote.Reason(err), "log in with `ops ssh "+name+"`, and check that you can run a command as root")
 		return
 	}
 	id, boot, _ := strings.Cut(strings.TrimSpace(string(out.Stdout)), "\n")

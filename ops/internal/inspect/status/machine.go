@@ -2,6 +2,7 @@ package status
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"weir/provision/inventory"
 	"weir/provision/machine/mount"
 	"weir/provision/machine/unit"
+	"weir/provision/remote"
 	"weir/provision/remote/parallel"
 )
 
@@ -185,3 +187,11 @@ func failing(machines []Machine, service string) (failed bool) {
 
 // Cause returns Error for a message that already calls the machine unreachable.
 func (m Machine) Cause() string { return strings.Replace(m.Error, ": unreachable: ", ": ", 1) }
+
+// failure returns the state of a machine that could not be probed. If only sudo has failed, SSH has reached it.
+func (m Machine) failure() string {
+	if sudo, refused := errors.AsType[*remote.SudoError](m.Err); refused {
+		return "no root access: " + sudo.Error()
+	}
+	return "unreachable: " + m.Cause()
+}

@@ -135,7 +135,7 @@ func machineBlock(s Status, style table.Style) *table.Table {
 	t.Head("MACHINE", "ADDRESS", "STATE", "UP", "LOAD", "DISK FREE")
 	for _, m := range s.Machines {
 		if !m.Reachable {
-			t.BadRow(m.Name, m.Address, "unreachable: "+m.Cause())
+			t.BadRow(m.Name, m.Address, m.failure())
 			continue
 		}
 		var disks []string
