@@ -293,8 +293,8 @@ func (d *Draft) SetRecovered(found stack.Recovered) {
 		i := slices.IndexFunc(reached, func(r stack.Machine) bool { return r.Address == found.Reached[m.Name] })
 		if i >= 0 {
 			m.User, m.Port, m.HostKey = reached[i].User, reached[i].Port, reached[i].HostKey
-			if reached[i].Address != m.Address {
-				m.SSHAddress = reached[i].Address
+			if address := cmp.Or(reached[i].SSHAddress, reached[i].Address); address != m.Address {
+				m.SSHAddress = address
 			}
 		}
 		d.Machines = append(d.Machines, m)

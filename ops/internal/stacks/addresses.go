@@ -1,6 +1,7 @@
 package stacks
 
 import (
+	"cmp"
 	"context"
 	_ "embed"
 	"fmt"
@@ -40,12 +41,19 @@ func (a commands) inspectMachines(ctx context.Context, p drive.Project, d *draft
 		if err := detectArchitecture(ctx, r, m); err != nil {
 			return err
 		}
-		out, err := r.Run(ctx, remote.Script{Step: "read the addresses", Text: "given=" + remote.Quote(m.Address) + "\n" + addressesScript, Limit: maxAddressBytes})
-		local[i] = addressBehindNAT(m.Address, string(out.Stdout))
+		output, err := readAddresses(ctx, r, m.Address)
+		local[i] = addressBehindNAT(m.Address, output)
 		return err
 	})
 	a.useLocalAddresses(d.Machines, local)
 	return err
+}
+
+// readAddresses returns the output of addressesScript.
+func readAddresses(ctx context.Context, r remote.Runner, given string) (string, error) {
+	text := "given=" + remote.Quote(given) + "\n" + addressesScript
+	out, err := r.Run(ctx, remote.Script{Step: "read the addresses", Text: text, Limit: maxAddressBytes})
+	return string(out.Stdout), err
 }
 
 // addressBehindNAT returns the local address that given is forwarded to, based on the output of addressesScript. It returns "" if
@@ -59,7 +67,17 @@ func addressBehindNAT(given, output string) string {
 	if len(resolved) == 0 || slices.ContainsFunc(resolved, func(ip netip.Addr) bool { return ip.IsLoopback() || slices.Contains(own, ip) }) {
 		return ""
 	}
-	own = slices.DeleteFunc(own, func(ip netip.Addr) bool { return !ip.IsGlobalUnicast() })
+	return localAddress(output)
+}
+
+// localAddress returns the address at which other machines can reach a machine, based on the output of
+// addressesScript. It returns "" if the output is inconclusive.
+func localAddress(output string) string {
+	lines := strings.Split(output, "\n")
+	if len(lines) < 3 {
+		return ""
+	}
+	own := slices.DeleteFunc(parseAddresses(lines[0]), func(ip netip.Addr) bool { return !ip.IsGlobalUnicast() })
 	if arrived := parseAddresses(lines[2]); len(arrived) == 1 && slices.Contains(own, arrived[0]) {
 		return arrived[0].String()
 	}
@@ -92,7 +110,9 @@ func (a commands) useLocalAddresses(machines []stack.Machine, local []string) {
 		case count[address] > 1:
 			a.Console.Warn(fmt.Sprintf("%s is behind NAT, but another machine also has its local address %s; set address and sshAddress yourself (docs/ssh.md#machines-behind-nat)", m.Name, address))
 		default:
-			m.Address, m.SSHAddress, changed = address, m.Address, true
+			m.SSHAddress = cmp.Or(m.SSHAddress, m.Address)
+			m.Address = address
+			changed = true
 			a.Console.Note(fmt.Sprintf("%s is behind NAT, so its address is %s, and its sshAddress is %s", m.Name, m.Address, m.SSHAddress))
 		}
 	}

@@ -1,6 +1,7 @@
 package stacks
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -54,6 +55,22 @@ func TestInspectMachines_ConnectsOnlyIfHostKeyIsKnown(t *testing.T) {
 		}
 		if err := (commands{a}).inspectMachines(t.Context(), drive.Project{Root: t.TempDir()}, &d); err != nil || (s.Dialled() > 0) != known {
 			t.Errorf("known %t: got %d connections, %v", known, s.Dialled(), err)
+		}
+	}
+}
+
+func TestSplitDestination(t *testing.T) {
+	for text, want := range map[string]string{
+		"db":                   " db 0",
+		"admin@127.0.0.1:2221": "admin 127.0.0.1 2221",
+		"fd00::1":              " fd00::1 0",
+		"[::1]:2221":           " ::1 2221",
+		"db:0":                 " db:0 0",
+		"db:70000":             " db:70000 0",
+	} {
+		user, address, port := splitDestination(text)
+		if got := fmt.Sprintf("%s %s %d", user, address, port); got != want {
+			t.Errorf("%s: got %q, want %q", text, got, want)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package stacks
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -189,7 +190,7 @@ func (a commands) discover(ctx context.Context, p drive.Project, d *draft.Draft)
 	for i := range d.Machines {
 		m := &d.Machines[i]
 		if address := found.Addresses[m.Name]; address != "" && address != m.Address {
-			m.SSHAddress, m.Address = m.Address, address
+			m.SSHAddress, m.Address = cmp.Or(m.SSHAddress, m.Address), address
 		}
 		if b := slices.IndexFunc(found.Kafka.Brokers, func(b kafka.Broker) bool { return b.Machine == m.Name }); b >= 0 {
 			m.Rack = found.Kafka.Brokers[b].Rack

@@ -44,7 +44,8 @@ func (a commands) initCommand() *cobra.Command {
 for values that are not given as flags.
 
 It logs in to each machine whose host key is known, to detect its CPU architecture. If the machine is
-behind NAT, the given address becomes its sshAddress, and its local address becomes its address.
+behind NAT or a forwarded port, the given address becomes its sshAddress, and its local address
+becomes its address.
 
 On your own machines, the default is Kafka 4.4 in KRaft mode, which requires Java 17. Clusters with
 up to five brokers run in combined mode, and larger ones get three dedicated controllers. With
@@ -140,10 +141,14 @@ func (a commands) draft(ctx context.Context, p drive.Project, f initFlags) (draf
 	for i, text := range f.machines {
 		d.Machines = append(d.Machines, machineFlag(i, a.Stack, text))
 	}
+	forwarded := markForwarded(d.Machines)
 	if f.scan {
-		return d, a.pin(ctx, p, &d)
+		if err := a.pin(ctx, p, &d); err != nil {
+			return d, err
+		}
 	}
-	return d, nil
+	err := a.resolveForwarded(ctx, p, &d, forwarded)
+	return d, err
 }
 
 func (a commands) promptMachines(f *initFlags) error {

@@ -64,6 +64,21 @@ func TestRecover_WritesMinimalStackFile(t *testing.T) {
 	}
 }
 
+func TestRecover_KeepsForwardedPorts(t *testing.T) {
+	d := draft.Draft{Machines: []stack.Machine{
+		{Address: "10.0.0.2", SSHAddress: "127.0.0.1", Port: 2222},
+		{Address: "10.0.0.1", SSHAddress: "127.0.0.1", Port: 2221},
+	}}
+	d.SetRecovered(stack.Recovered{
+		Reached: map[string]string{"db-1": "10.0.0.1"},
+		Config:  stack.Config{Machines: []stack.Machine{{Name: "db-1", Address: "10.0.0.1"}}},
+	})
+	want := stack.Machine{Name: "db-1", Address: "10.0.0.1", SSHAddress: "127.0.0.1", Port: 2221}
+	if d.Machines[0] != want {
+		t.Errorf("got %+v, want %+v", d.Machines[0], want)
+	}
+}
+
 func TestShowRecovered_ListsNodesPerMachine(t *testing.T) {
 	p := drive.Project{Root: t.TempDir()}
 	const text = `config:

@@ -1,6 +1,7 @@
 package stacks
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -36,7 +37,8 @@ func (a commands) pin(ctx context.Context, p drive.Project, d *draft.Draft) erro
 	}
 	var hosts []remote.Host
 	for _, m := range d.Machines {
-		hosts = append(hosts, remote.Host{Name: m.Name, Address: m.Address, Port: m.Port, Jump: jump})
+		address := cmp.Or(m.SSHAddress, m.Address)
+		hosts = append(hosts, remote.Host{Name: m.Name, Address: address, Port: m.Port, Jump: jump})
 	}
 	keys, err := a.confirmedKeys(ctx, hosts...)
 	for i, key := range keys {

@@ -3,9 +3,11 @@ package stacks
 import (
 	"cmp"
 	"fmt"
+	"net"
 	"os"
 	"os/user"
 	"path/filepath"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -14,27 +16,42 @@ import (
 	"weir/ops/internal/drive"
 )
 
-// machineFlag parses name=user@address. Only the address is required.
+// machineFlag parses name=user@address:port. Only the address is required.
 func machineFlag(index int, name, text string) stack.Machine {
 	label, address, named := strings.Cut(text, "=")
 	if !named {
 		label, address = fmt.Sprintf("%s-%d", name, index+1), text
 	}
-	user, at, ok := strings.Cut(address, "@")
-	if !ok {
-		user, at = "", address
+	user, host, port := splitDestination(address)
+	return stack.Machine{Name: cmp.Or(label, name), Address: host, User: user, Port: port}
+}
+
+// splitDestination parses [user@]address[:port], in which an IPv6 address with a port has brackets. An invalid port
+// stays in the address, so that validation reports it.
+func splitDestination(text string) (user, address string, port int) {
+	user, address, found := strings.Cut(text, "@")
+	if !found {
+		user, address = "", text
 	}
-	return stack.Machine{Name: cmp.Or(label, name), Address: at, User: user}
+	host, digits, err := net.SplitHostPort(address)
+	if err != nil {
+		return user, address, 0
+	}
+	number, err := strconv.ParseUint(digits, 10, 16)
+	if err != nil || number == 0 {
+		return user, address, 0
+	}
+	return user, host, int(number)
 }
 
 // addSSHFlags adds the flags that specify the machines and how to connect to them.
 func (f *initFlags) addSSHFlags(c *cobra.Command) {
-	c.Flags().StringArrayVarP(&f.machines, "machine", "m", nil, "machine in the form [name=][user@]address; can be repeated")
+	c.Flags().StringArrayVarP(&f.machines, "machine", "m", nil, "machine in the form [name=][user@]address[:port]; can be repeated")
 	c.Flags().StringVarP(&f.user, "user", "u", "", "SSH user, which needs sudo unless it is root; defaults to your local username")
 	c.Flags().StringVarP(&f.key, "key", "i", "", "SSH private key file; defaults to ~/.ssh/id_ed25519, id_ecdsa or id_rsa, then the SSH agent")
 	c.Flags().BoolVar(&f.agent, "agent", false, "authenticate with the SSH agent")
 	c.Flags().StringVar(&f.known, "known-hosts", "", "known_hosts file for verifying host keys (default ~/.ssh/known_hosts)")
-	c.Flags().StringVarP(&f.jump, "jump", "J", "", "connect to the machines through this jump host")
+	c.Flags().StringVarP(&f.jump, "jump", "J", "", "connect to the machines through this jump host, in the form [user@]address[:port]")
 	c.Flags().BoolVar(&f.scan, "scan", false, "fetch the host keys, show their fingerprints for confirmation, and pin them")
 }
 
@@ -58,11 +75,8 @@ func sshFlags(f initFlags, local string) stack.SSH {
 		s.KnownHosts = "~/.ssh/known_hosts"
 	}
 	if f.jump != "" {
-		user, address, ok := strings.Cut(f.jump, "@")
-		if !ok {
-			user, address = "", f.jump
-		}
-		s.Jump = &stack.Jump{User: user, Address: address}
+		user, address, port := splitDestination(f.jump)
+		s.Jump = &stack.Jump{User: user, Address: address, Port: port}
 	}
 	return s
 }

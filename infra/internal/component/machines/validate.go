@@ -149,7 +149,7 @@ func isDNSName(s string) bool {
 
 func checkExistingMachine(c *validate.Checker, path string, m *config.Machine) {
 	if m.SSHAddress != "" {
-		m.SSHAddress = checkAlias(c, path+".sshAddress", m.SSHAddress)
+		m.SSHAddress = checkSSHAddress(c, path+".sshAddress", m.SSHAddress)
 	}
 	c.Port(path+".port", &m.Port, sshPort(c, c.Config.SSH.Port))
 	checkUser(c, path+".user", m.User)

@@ -14,6 +14,7 @@ import (
 	"weir/ops/internal/opsconn"
 	"weir/provision/component/catalog"
 	"weir/provision/fleet"
+	"weir/provision/fleet/departure"
 	"weir/provision/fleet/health"
 	"weir/provision/fleet/rollout"
 	"weir/provision/inventory"
@@ -142,7 +143,10 @@ func unbatchedReboots(c inventory.Cluster) map[string]string {
 
 // jumpsThrough reports whether one of a host's jump hosts has an address of the machine.
 func jumpsThrough(h remote.Host, m inventory.Machine) bool {
-	return h.Jump != nil && (h.Jump.Address == m.Address || h.Jump.Address == m.Host.Address || jumpsThrough(*h.Jump, m))
+	if h.Jump == nil {
+		return false
+	}
+	return h.Jump.Address == m.Address || departure.SameAddress(*h.Jump, m.Host) || jumpsThrough(*h.Jump, m)
 }
 
 // on returns the components that have a server on the machine.
