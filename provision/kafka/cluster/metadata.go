@@ -272,12 +272,20 @@ func (a *Admin) Reassigning(ctx context.Context) ([]string, error) {
 	if !a.version.Protocol.IsAtLeast(sarama.V2_4_0_0) {
 		return nil, nil
 	}
-	return query(ctx, a, "listing partition reassignments", func(_ sarama.Client, admin sarama.ClusterAdmin) (moving []string, _ error) {
+	const what = "listing partition reassignments"
+	return query(ctx, a, what, func(client sarama.Client, admin sarama.ClusterAdmin) (moving []string, _ error) {
 		controller, err := admin.Controller()
 		if err != nil {
 			return nil, err
 		}
 		found, err := a.access.Reassignments(ctx, controller.Addr())
+		// In KRaft mode, the metadata names a random broker, which may be registered but unreachable, and every broker
+		// forwards the request.
+		for _, b := range client.Brokers() {
+			if isConnectionError(err) && a.version.UsesKRaft() && b.ID() != controller.ID() {
+				found, err = a.access.Reassignments(ctx, b.Addr())
+			}
+		}
 		for _, r := range found {
 			moving = append(moving, r.String())
 		}

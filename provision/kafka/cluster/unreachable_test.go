@@ -78,3 +78,35 @@ func TestConnect_DoesNotWaitForOfflineMachines(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// refusedExcept is a dialer that can reach a single address, and is refused at all others.
+type refusedExcept string
+
+func (at refusedExcept) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
+	if address != string(at) {
+		return nil, syscall.ECONNREFUSED
+	}
+	return new(net.Dialer).DialContext(ctx, network, address)
+}
+
+func TestReassigning_AvoidsUnreachableKRaftBroker(t *testing.T) {
+	b := sarama.NewMockBroker(t, 1)
+	defer b.Close()
+	metadata := sarama.NewMockMetadataResponse(t).SetBroker(b.Addr(), 1).SetBroker("moved:9092", 2).SetController(2)
+	b.SetHandlerByMap(map[string]sarama.MockResponse{
+		"ApiVersionsRequest": sarama.NewMockApiVersionsResponse(t).SetApiKeys([]sarama.ApiVersionsResponseKey{
+			{ApiKey: 3, MaxVersion: 7}, {ApiKey: 46},
+		}),
+		"MetadataRequest":                   metadata,
+		"ListPartitionReassignmentsRequest": sarama.NewMockListPartitionReassignmentsResponse(t),
+	})
+	version := kafka.VersionOrDefault("4.4.0").In(kafka.KRaft)
+	admin, err := NewAdmin([]string{b.Addr()}, version, refusedExcept(b.Addr()), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer admin.Close()
+	if _, err := admin.Reassigning(t.Context()); err != nil {
+		t.Errorf("got %v, want the response of broker 1", err)
+	}
+}
