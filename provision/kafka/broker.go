@@ -23,7 +23,7 @@ func (s Spec) baseState(n Node, free int64) machine.State {
 	state.Releases[0].Accepts = compatibleSeries(VersionOrDefault(s.Version), s.Mode)
 	state.Cluster, state.Component, state.Machine = s.Cluster, Component, n.Machine
 	state.Requires.Listen, state.Requires.OpenFiles = []string{n.bind()}, OpenFiles
-	state.Requires.Java = max(state.Requires.Java, s.version().Java)
+	state.Requires.Java = s.version().MinJava()
 	return state
 }
 

@@ -14,6 +14,7 @@ import (
 	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/configdef"
 	"weir/provision/machine/memo"
+	"weir/provision/machine/systemd"
 	"weir/provision/release"
 )
 
@@ -178,6 +179,9 @@ var series = map[string]Version{
 func kafka4(features Feature, protocol sarama.KafkaVersion) Version {
 	return Version{Features: features, Dynamic: dynamic3, Protocol: protocol, Negotiates: true, Java: 17}
 }
+
+// MinJava returns the oldest Java release that runs the version.
+func (v Version) MinJava() int { return max(v.Java, systemd.OldestJava) }
 
 // InSync returns the number of in-sync replicas that an acks=all write requires, given min.insync.replicas and
 // the replica count.

@@ -404,11 +404,11 @@ type Java struct {
 // NewerJava is the advice for a Java version that is too old.
 const NewerJava = "install a newer Java version and put it first on the PATH"
 
-// JavaFunction is a shell function that sets $java and $version for the runtime on the PATH. It reads the
-// release file that most runtimes include, to avoid starting a JVM.
+// JavaFunction is a shell function that sets $java and $version for the command in its argument.
+// It reads the release file that most runtimes include, to avoid starting a JVM.
 const JavaFunction = `find_java() {
   version=
-  java=$(command -v java) || return 0
+  java=$(command -v "$1") || return 0
   home=$(readlink -f "$java")
   home=${home%/bin/java}
   version=$(sed -n 's/^JAVA_VERSION="\(.*\)"/\1/p' "$home/release" "${home%/jre}/release" 2>/dev/null | head -n 1)
@@ -418,7 +418,8 @@ const JavaFunction = `find_java() {
 // observeJava looks up the Java runtime using the PATH of systemd services.
 func observeJava(b *strings.Builder, s State) {
 	if s.Requires.Java > 0 {
-		b.WriteString("echo @java\n" + JavaFunction + `(PATH=/usr/local/sbin:/usr/local/bin:$PATH; find_java; row java "$java" "$version")` + "\n")
+		b.WriteString("echo @java\n" + JavaFunction)
+		b.WriteString(`(PATH=/usr/local/sbin:/usr/local/bin:$PATH; find_java java; row java "$java" "$version")` + "\n")
 	}
 }
 

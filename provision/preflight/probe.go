@@ -190,7 +190,7 @@ row files "$(cat /proc/sys/fs/nr_open)"
 while read -r a b c _ hard _; do
   case "$a $b $c" in 'Max open files') row files "$hard" ;; esac
 done </proc/1/limits
-` + machine.JavaFunction + `find_java
+` + machine.JavaFunction + `find_java java
 if [ -n "$java" ]; then
   [ -n "$version" ] || version=$(timeout $((10 * times)) java -version 2>&1 | sed -n 's/.* version "\([^"]*\)".*/\1/p' | head -n 1)
   row java "$java" "$version"

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"weir/provision/machine/jvm"
 	"weir/provision/machine/unit"
 	"weir/provision/remote"
 )
@@ -44,6 +45,7 @@ func (d Damage) confirmedBy(later Damage) Damage {
 type storedData struct {
 	// found is the damage that single files show.
 	found                     Damage
+	java                      jvm.Runtime
 	user, snapshotDir, logDir string
 	// legacy is true for ZooKeeper 3.4, which starts without a snapshot (ZOOKEEPER-2325).
 	legacy bool
@@ -60,7 +62,9 @@ type storedData struct {
 func (e Ensemble) readFiles(ctx context.Context, m ProbeResult) (storedData, error) {
 	text := fmt.Sprintf("unit=%s config=%s data=%s snapshots=%s logs=%s\n", Unit, remote.Quote(e.Spec.ConfigFile()),
 		remote.Quote(path.Clean(e.Spec.WithDefaults().Layout.DataDir)), remote.Quote(m.Status.snapshotDir), remote.Quote(m.Status.logDir))
-	res, err := e.Runner(m.Member.Machine).Run(ctx, remote.Script{Step: "read ZooKeeper's files", Text: text + unit.FilesScript + filesScript, Root: true, Limit: maxFilesOutput})
+	text += unit.FilesScript + jvm.RuntimeFunctions() + filesScript
+	script := remote.Script{Step: "read ZooKeeper's files", Text: text, Root: true, Limit: maxFilesOutput}
+	res, err := e.Runner(m.Member.Machine).Run(ctx, script)
 	if err != nil {
 		return storedData{}, err
 	}
@@ -72,6 +76,8 @@ func parseFiles(output string) (d storedData, err error) {
 		switch f := strings.Split(strings.TrimSuffix(line, "\n"), "\t"); {
 		case f[0] == "legacy":
 			d.legacy = true
+		case f[0] == "java":
+			d.java = jvm.ParseRuntime(f[1:])
 		case f[0] == "sync" && len(f) == 2:
 			millis, _ := strconv.ParseUint(f[1], 10, 16) // at most a minute
 			d.syncTimeout = time.Duration(millis) * time.Millisecond

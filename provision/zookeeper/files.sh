@@ -1,6 +1,6 @@
 # Prints the files that the member loads at its next start, as "archive" and a gzipped tar file in base64. The lines before it name
 # the directories, the incomplete snapshots, and the damage that the archive cannot show. $snapshots and $logs are the directories
-# of the running process, if they are known. It needs the functions of the unit's files.sh.
+# of the running process, if they are known. It needs next_java and the functions of the unit's files.sh.
 : "${config?}" "${data:?}" "${snapshots?}" "${logs?}" "${pid?}" "${user?}" "${fragment?}" "${program?}"
 if [ -z "$fragment" ] && [ "$pid" = 0 ]; then exit 0; fi # not installed, or not adopted yet
 setting() { sed -n "s|^$1=\(/.*[^/]\)/*\$|\1/version-2|p" -- "$config" 2>/dev/null | tail -n 1; }
@@ -9,6 +9,7 @@ cd /
 printf 'directories\t%s\t%s\n' "$snapshots" "$logs"
 awk -F = '{ value[$1] = $2 } END { printf "sync\t%d\n", value["tickTime"] * value["syncLimit"] }' "$config" 2>/dev/null
 installation
+next_java
 needs -r "$data/myid"
 find "${program%/bin/*}/libs/" -name 'zookeeper-3.4.*.jar' -printf 'legacy\n' 2>/dev/null
 

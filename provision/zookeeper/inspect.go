@@ -10,6 +10,7 @@ import (
 	"github.com/cenkalti/backoff/v5"
 
 	"weir/provision/fleet/rollout"
+	"weir/provision/machine/systemd"
 	"weir/provision/message/hint"
 	"weir/provision/remote"
 	"weir/provision/remote/parallel"
@@ -43,6 +44,17 @@ func (m Inspected) Problem() string { return cmp.Or(m.Diverged, m.Damage.Data, m
 
 // NeedsResync reports whether the member's data must be replaced with the leader's.
 func (m Inspected) NeedsResync() bool { return m.Diverged != "" || m.Damage.Data != "" }
+
+// JavaProblem describes why the member could not start with the Java that is installed now, and the next step.
+// Both are empty if it could.
+func (m Inspected) JavaProblem() (problem, remedy string) {
+	java := m.files.java
+	problem = java.Problem(systemd.OldestJava)
+	if problem == "" {
+		return "", ""
+	}
+	return java.Program() + " " + problem, java.Remedy(systemd.OldestJava)
+}
 
 // OwnerFix returns the command that repairs [Damage.Owner].
 func (m Inspected) OwnerFix() string {
@@ -151,6 +163,18 @@ func (m Inspected) refusal(problem string) error {
 	return backoff.Permanent(hint.Wrap(fmt.Errorf("zookeeper on %s: %s", m.Member.Machine, problem), hintDoctor))
 }
 
+// checkJava returns a permanent error if a member on one of the machines could not start again because of its Java.
+func (all Inspection) checkJava(machines ...string) error {
+	for _, m := range all {
+		problem, remedy := m.JavaProblem()
+		if problem != "" && slices.Contains(machines, m.Member.Machine) {
+			err := fmt.Errorf("zookeeper on %s: %s", m.Member.Machine, problem)
+			return backoff.Permanent(hint.Wrap(err, "%s", remedy))
+		}
+	}
+	return nil
+}
+
 func (all Inspection) unchecked() error {
 	for _, m := range all {
 		if m.Unchecked != nil {
@@ -166,6 +190,9 @@ func (e Ensemble) CheckRestart(ctx context.Context, machines []string) error {
 		return nil
 	}
 	all := e.Inspect(ctx, e.ProbeAll(ctx))
+	if err := all.checkJava(machines...); err != nil {
+		return err
+	}
 	for _, m := range all {
 		if m.Damage.Installation != "" {
 			return m.refusal(m.Damage.Installation)
@@ -186,6 +213,9 @@ func (e Ensemble) CheckData(ctx context.Context, machines []string) error {
 		_, leaves := e.leaver(m.Member.Machine)
 		return !leaves
 	})
+	if err := staying.checkJava(machines...); err != nil {
+		return err
+	}
 	return cmp.Or(staying.refusal(), staying.unchecked())
 }
 

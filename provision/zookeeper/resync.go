@@ -61,6 +61,9 @@ func (m Inspected) rank() int {
 
 // canResync returns an error unless the other members can do without the memory and the files of m.
 func (all Inspection) canResync(m Inspected) error {
+	if problem, remedy := m.JavaProblem(); problem != "" && m.IsServing() {
+		return hint.Wrap(errors.New(problem), "%s", remedy)
+	}
 	others := all.with(func(o Inspected) bool { return o.Member != m.Member })
 	serving, majority := others.with(Inspected.IsServing), quorum(len(all))
 	agreeing := serving.with(func(o Inspected) bool { return o.Diverged == "" })

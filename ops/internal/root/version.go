@@ -13,7 +13,6 @@ import (
 	"weir/ops/internal/app"
 	"weir/ops/internal/ui/table"
 	"weir/provision/kafka"
-	"weir/provision/machine/systemd"
 	"weir/provision/workstation/programs"
 )
 
@@ -60,7 +59,7 @@ func kafkaVersions(style table.Style) *table.Table {
 			}
 		}
 		t.Row(v.Pattern(), strings.Join(modes, ", "), cmp.Or(strings.Join(from, ", "), "-"),
-			fmt.Sprintf("%d or newer", max(v.Java, systemd.OldestJava)), strings.Join(builtIn, ", "))
+			fmt.Sprintf("%d or newer", v.MinJava()), strings.Join(builtIn, ", "))
 	}
 	return t
 }

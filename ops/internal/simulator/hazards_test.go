@@ -30,6 +30,15 @@ const (
 
 // hazardous holds a scenario for each mistake or fault against which the manual promises a protection, by that promise.
 var hazardous = map[string]string{
+	// The Java of the next start.
+	"a member with an old Java does not restart": "zookeeper:1 old-java:m2 ops_roll_--yes_--zookeeper " +
+		"fails=zookeeper_on_m2 prints=requires_Java avoids=restart",
+	"a controller with an old Java does not restart": "dedicated:1 old-java:m4 ops_roll_--yes_--controllers " +
+		"fails=requires_Java avoids=restart",
+	"a broker with an old Java is not rebuilt": "plain:1 old-java:m2 expire:m2 ops_repair_--yes_--no-verify " +
+		"fails=requires_Java avoids=stop",
+	"a broker with an old Java can be replaced": "dedicated:1 old-java:m1 replace:m1 up succeeds",
+
 	// Removing and replacing machines.
 	"an undrained broker stays":                          "four:1 remove ops_up_--yes refused=still_has_replicas",
 	"a broker that gets a replica at the prompt stays":   noReplicas4 + "remove heap prompt>assign:m4 up fails=still_has_replicas avoids=.",

@@ -3,7 +3,7 @@
 : "${unit:?}" "${config?}"
 export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
 set -f
-shown=$(systemctl show --property=User,MainPID,ActiveState,FragmentPath,ExecStart,ReadWritePaths,InvocationID -- "$unit") || exit
+shown=$(systemctl show --property=User,MainPID,ActiveState,FragmentPath,ExecStart,ReadWritePaths,InvocationID,Environment,EnvironmentFiles -- "$unit") || exit
 # ops status runs these scripts on every machine, and most of its time goes to starting processes, so they prefer the shell's builtins.
 user= pid=0 active= fragment= exec_start= writable= invocation=
 while IFS= read -r line; do

@@ -44,6 +44,8 @@ const (
 	ForeignDirectory Defect = "foreign-directory"
 	MissingProgram   Defect = "missing-program"
 	BadKeyStore      Defect = "bad-key-store"
+	// OldJava is a JAVA_HOME that is too old for any service. It also appears only in the results of the checks.
+	OldJava Defect = "old-java"
 	// EmptyQuorumState truncates that file of the metadata log.
 	EmptyQuorumState Defect = "empty-quorum-state"
 )
@@ -52,6 +54,7 @@ const (
 var Defects = []Defect{
 	CrashLoop, SmallHeap, StrayFiles, CorruptLog, HungShutdown, LateElection, NoHeartbeat, DeletedSegment, EmptyQuorumState,
 	DeletedDirectory, RenamedReplica, WrongOwner, FailingScan, HiddenDamage, ForeignDirectory, MissingProgram, BadKeyStore,
+	OldJava,
 }
 
 // Locked is violated by a change to a machine whose lock has been lost.

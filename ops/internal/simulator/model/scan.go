@@ -31,10 +31,19 @@ func (s script) checkFiles() {
 		dir = cmp.Or(dir, n.dir)
 		s.row("node", n.id, n.incarnation, len(n.settings["process.roles"]))
 	}
+	s.printNextJava()
 	if d := s.machine.dirs[dir]; d != nil {
 		s.printDamage(dir, slices.Sorted(maps.Keys(d.logs)))
 	}
 	s.printEnd()
+}
+
+func (s script) printNextJava() {
+	if s.machine.defect == OldJava {
+		s.row("java", "found", "JAVA_HOME", "/opt/jdk8/bin/java", "1.8.0_402")
+		return
+	}
+	s.row("java", "found", "PATH", "/usr/bin/java", "17.0.15")
 }
 
 func (s script) printDamage(dir string, replicas []string) {

@@ -57,6 +57,7 @@ func (s script) readMemberFiles() {
 	const seal = "\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x01/"
 	dir := s.assignments("unit")["data"] + "/version-2"
 	s.row("directories", dir, dir)
+	s.printNextJava()
 	if s.machine.memberEpoch == 0 {
 		return
 	}

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"weir/provision/kafka"
+	"weir/provision/machine/jvm"
 	"weir/provision/machine/unit"
 	"weir/provision/remote"
 	"weir/provision/remote/reply"
@@ -38,6 +39,9 @@ type DamageKind string
 const (
 	// BadInstallation is a unit, program, configuration file, key or directory without which the node cannot start.
 	BadInstallation DamageKind = "installation"
+	// BadJava is a Java runtime with which the node cannot start. NoJava means that there is none on its PATH.
+	BadJava DamageKind = "java"
+	NoJava  DamageKind = "nojava"
 	// BadOwner is a file in a log directory that belongs to another user.
 	BadOwner DamageKind = "owner"
 	// BadIdentity is the meta.properties of a log directory that has segments.
@@ -57,13 +61,18 @@ const (
 // DamagedFile is a file that would stop a node, or cost it records, at the next restart or election.
 type DamagedFile struct {
 	Kind DamageKind
-	// Path is relative to Dir, which is a log directory unless the kind is BadInstallation.
+	// Path is relative to Dir, which is a log directory unless the file is Java or the kind is BadInstallation.
 	Dir, Path string
 	// Problem completes a sentence about the file, such as "is missing". User runs the node.
 	Problem, User string
 	// RenamedTo is the name in Dir under which a running broker has a missing replica open, if that is certain.
 	RenamedTo string
+	// JavaRemedy is the next step if the file is the Java runtime.
+	JavaRemedy string
 }
+
+// IsJava reports whether the file is the Java runtime of the node's next start.
+func (f DamagedFile) IsJava() bool { return f.Kind == BadJava || f.Kind == NoJava }
 
 // File returns the absolute path.
 func (f DamagedFile) File() string { return path.Join(f.Dir, f.Path) }
@@ -131,7 +140,8 @@ func (d Disk) MetadataDamage(ctx context.Context) (Damage, error) {
 
 func (d Disk) scan(ctx context.Context, logs string) (Scan, error) {
 	text := d.dirArguments() + fmt.Sprintf("unit=%s config=%s logs=%s rules=%s\n",
-		remote.Quote(cmp.Or(d.Unit, kafka.Unit)), remote.Quote(d.Config), remote.Quote(logs), remote.Quote(damageRules)) + unit.FilesScript + damageScript
+		remote.Quote(cmp.Or(d.Unit, kafka.Unit)), remote.Quote(d.Config), remote.Quote(logs), remote.Quote(damageRules))
+	text += unit.FilesScript + jvm.RuntimeFunctions() + kafka.VersionFunctions + damageScript
 	res, err := d.Machine.Run(ctx, remote.Script{Step: "inspect the node's files", Text: text, Root: true, Limit: maxListingBytes})
 	if err != nil {
 		return Scan{}, err
@@ -148,6 +158,8 @@ const renamedTo = "was renamed to "
 
 func (d Disk) parseScan(lines []string) Scan {
 	found, user := Scan{NodeID: -1}, ""
+	var java jvm.Runtime
+	installed := ""
 	for _, line := range lines {
 		switch f := strings.Split(line, "\t"); {
 		case f[0] == "user" && len(f) == 2:
@@ -157,6 +169,10 @@ func (d Disk) parseScan(lines []string) Scan {
 				found.NodeID = int32(id)
 			}
 			found.Running, found.KRaft = f[2] != "0", f[3] != "0"
+		case f[0] == "java":
+			java = jvm.ParseRuntime(f[1:])
+		case f[0] == "release" && len(f) == 2:
+			installed = f[1]
 		case f[0] == "nojournal":
 			found.NoJournal = true
 		case f[0] == "skipped" && len(f) > 1:
@@ -170,7 +186,26 @@ func (d Disk) parseScan(lines []string) Scan {
 			found.Damage = append(found.Damage, file)
 		}
 	}
+	found.checkJava(java, cmp.Or(d.Version, installed))
 	return found
+}
+
+// checkJava records a runtime that cannot start the given Kafka version.
+func (s *Scan) checkJava(java jvm.Runtime, kafkaVersion string) {
+	version, _ := kafka.LookUp(kafkaVersion) // an unknown version has the lowest requirement
+	if java.Unknown() {
+		s.Skipped = append(s.Skipped, "cannot determine the version of "+java.Program()+" for the node's next start")
+	}
+	problem := java.Problem(version.MinJava())
+	if problem == "" {
+		return
+	}
+	file := DamagedFile{Kind: BadJava, Problem: problem, JavaRemedy: java.Remedy(version.MinJava())}
+	file.Dir, file.Path = path.Split(java.Program())
+	if java.Absent() {
+		file.Kind = NoJava
+	}
+	s.Damage = append(s.Damage, file)
 }
 
 // mayReport limits the paths that a machine can name, because a repair may delete them.

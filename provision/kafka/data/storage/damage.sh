@@ -2,8 +2,9 @@
 # It also prints "node ID PID KRAFT", "skipped TEXT", "nojournal" if journalctl has failed, and "end" if every part has completed.
 # If $1 is empty, the directories are the unit's own.
 # $logs is a pattern for the names of the logs to inspect. The node's other files are inspected only if it is "*".
-# It needs the functions of the unit's files.sh.
-: "${pid?}" "${uid:?}" "${config?}" "${logs:?}"
+# In that case, it also prints "release VERSION" and the line of next_java.
+# It needs the functions of the unit's files.sh, next_java and installed_version.
+: "${exec_start?}" "${pid?}" "${uid:?}" "${config?}" "${logs:?}"
 setting() { sed -n "/^$1=/ { s///; h; }; \$ { x; /./p; }" -- "$config" 2>/dev/null; }
 if [ -z "$1" ]; then
   if [ "$pid" = 0 ]; then echo end; exit 0; fi
@@ -66,8 +67,15 @@ scan() {
     done
 }
 
-# The node creates, renames and deletes files at any time, so only a finding of two scans counts.
 cd /
+if [ "$logs" = '*' ]; then
+  next_java
+  for word in $exec_start; do
+    case $word in */bin/kafka-server-start.sh) word=${word#*=}; printf 'release\t%s\n' "$(installed_version "${word%/bin/*}/libs")"; break ;; esac
+  done
+fi
+
+# The node creates, renames and deletes files at any time, so only a finding of two scans counts.
 findings() { scan "$@" | sort -u | awk '/^complete/ { complete = 1; next } { print } END { exit !complete }' || { echo 'the scan did not run to its end' >&2; return 1; }; }
 earlier=$(findings "$@") || exit
 if [ -n "$earlier" ] && printf %s "$earlier" | grep -qv '^skipped'; then

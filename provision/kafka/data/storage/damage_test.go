@@ -191,3 +191,32 @@ func TestRecreateDirectories_KeepsDeletedSegmentsFromExpiring(t *testing.T) {
 		})
 	}
 }
+
+func TestScan_RequiresJavaOfNextKafkaVersion(t *testing.T) {
+	for _, c := range []struct {
+		installed, declared string
+		wantDamage          bool
+	}{
+		{"4.4.0", "", true},
+		{"3.9.2", "", false},
+		{"3.9.2", "4.4.0", true},
+		{"4.0.0", "3.9.2", false},
+	} {
+		dir := t.TempDir()
+		disk := runningNode(t, dir)
+		shellIn(t, dir, `install -D /bin/true jdk/bin/java; echo 'JAVA_VERSION="11.0.2"' >jdk/release
+			install -D /dev/null kafka/libs/kafka_2.13-`+c.installed+".jar")
+		shell := disk.Machine.(shellWithNode)
+		shell.properties = strings.Replace(shell.properties, "/kafka-server", dir+"/kafka/bin/kafka-server", 1)
+		shell.properties += "\nEnvironment=JAVA_HOME=" + dir + "/jdk"
+		disk.Machine = shell
+		disk.Version = c.declared
+		want := ""
+		if c.wantDamage {
+			want = dir + "/jdk/bin/java is Java 11.0.2, but the next start requires Java 17 or newer"
+		}
+		if found, err := disk.Scan(t.Context()); found.Damage.String() != want || err != nil {
+			t.Errorf("%+v: got %q, %v; want %q", c, found.Damage, err, want)
+		}
+	}
+}

@@ -27,6 +27,8 @@ type Disk struct {
 	Unit string
 	// Home, if set, is the link to the release that the unit runs.
 	Home string
+	// Version is the Kafka version that an update installs before the next start. The default is the installed one.
+	Version string
 	// ExtraDirs lists the remaining directories of log.dirs, as with JBOD.
 	ExtraDirs []string
 	// PreviousDirs is the previous log.dirs, for use in messages. It is empty if unknown.
@@ -150,7 +152,10 @@ func (d Disk) HighWatermarks(ctx context.Context) (map[string]int64, error) {
 
 // ControllerDisk returns the Disk of a machine's dedicated controller.
 func ControllerDisk(s kafka.Spec, m remote.Runner) Disk {
-	return Disk{Machine: m, Dir: s.ControllerLayout().DataDir, Config: s.ControllerFile(), Unit: kafka.ControllerUnit}
+	return Disk{
+		Machine: m, Dir: s.ControllerLayout().DataDir, Config: s.ControllerFile(), Unit: kafka.ControllerUnit,
+		Version: s.Version,
+	}
 }
 
 // replaceLineScript applies a sed command to a properties file.

@@ -280,7 +280,9 @@ func (c Change) disks() map[string]storage.Disk {
 func (c Change) disksOf(d kafka.Declaration) map[string]storage.Disk {
 	all := map[string]storage.Disk{}
 	for name, h := range d.Hosts {
-		all[name] = storage.BrokerDisk(c.Clients.Fleet.Pool.On(h), d.Spec.ConfigFile(), d.Spec.LogDirs(name))
+		disk := storage.BrokerDisk(c.Clients.Fleet.Pool.On(h), d.Spec.ConfigFile(), d.Spec.LogDirs(name))
+		disk.Version = d.Spec.Version
+		all[name] = disk
 	}
 	return all
 }

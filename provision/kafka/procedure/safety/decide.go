@@ -117,6 +117,8 @@ func checkOf(file storage.DamagedFile) Check {
 		return Replicas
 	case file.Kind == storage.BadInstallation:
 		return Installation
+	case file.IsJava():
+		return Java
 	case file.OfMetadata(), file.Kind == storage.BadIdentity, file.Kind == storage.ForeignDirectory:
 		return StartupFiles
 	}

@@ -111,3 +111,30 @@ func TestRemedies_AdviseNoCommandThatRefuses(t *testing.T) {
 		}
 	}
 }
+
+func TestDecide_Java(t *testing.T) {
+	old := storage.Damage{{Kind: storage.BadJava, Path: "java"}}
+	none := storage.Damage{{Kind: storage.NoJava, Path: "java"}}
+	for name, c := range map[string]struct {
+		found  storage.Damage
+		intent Intent
+		down   bool
+		want   Verdict
+	}{
+		"a rolling restart":             {old, Intent{}, false, Refuse},
+		"an update":                     {old, Intent{Path: Update, Ahead: true}, false, Refuse},
+		"a plan that may install Java":  {none, Intent{Path: Update, Ahead: true}, false, Proceed},
+		"the update has not":            {none, Intent{Path: Update}, false, Refuse},
+		"a removal":                     {old, Intent{Action: Remove, Path: Update}, false, Proceed},
+		"an update of a stopped broker": {old, Intent{Path: Update}, true, Proceed},
+	} {
+		f := threeBrokers(files{1: c.found, 2: nil, 3: nil}, 1, 2, 3)
+		if c.down {
+			delete(f.View.Brokers, 1)
+		}
+		c.intent.Nodes = []int32{1}
+		if d := Decide(f, c.intent); d.Verdict() != c.want {
+			t.Errorf("%s: got the verdict %d (%v), want %d", name, d.Verdict(), d.Err(), c.want)
+		}
+	}
+}

@@ -44,7 +44,7 @@ func (i Intent) needs(c Check) bool {
 
 // Exemptions returns every case in which a fact that is bad or unknown does not block a change. The first match applies.
 func Exemptions() []Exemption {
-	files := []Check{Replicas, DataFiles, StartupFiles, Installation, KeyStores, Scanned}
+	files := []Check{Replicas, DataFiles, StartupFiles, Installation, Java, KeyStores, Scanned}
 	return []Exemption{{
 		Checks: files, Case: "Another node is down.", Reason: "It cannot halt, and the ISR and the quorum already count it as missing.",
 		when: func(s situation) bool { return !s.own() && !s.f.serves(s.Node) },
@@ -64,8 +64,9 @@ func Exemptions() []Exemption {
 		Reason: "The scan knows only the user and the open files of weir's own unit. The start check compares the logs before the new unit serves them.",
 		when:   func(s situation) bool { return s.i.Path == Update && !s.Node.Scan.Running },
 	}, {
-		Checks: []Check{StartupFiles, Installation}, Case: "The file belongs to a node that keeps running.", Reason: "Only its own start reads the file. The quorum's rule covers other voters' metadata logs.",
-		when: func(s situation) bool { return !s.own() },
+		Checks: []Check{StartupFiles, Installation, Java}, Case: "The file belongs to a node that keeps running.",
+		Reason: "Only its own start reads the file. The quorum's rule covers other voters' metadata logs.",
+		when:   func(s situation) bool { return !s.own() },
 	}, {
 		Checks: []Check{StartupFiles}, Case: "A running node has lost its whole metadata log.", Reason: "It fetches the log again when it restarts, if the quorum can spare it.",
 		when: func(s situation) bool { return s.File.Kind == storage.NoMetadataLog },
@@ -77,6 +78,10 @@ func Exemptions() []Exemption {
 		when: func(s situation) bool {
 			return s.i.Path == Update && s.i.Ahead && (s.File.Path == "." || s.File.Path == machine.LostFound)
 		},
+	}, {
+		Checks: []Check{Java}, Case: "A plan finds no Java.",
+		Reason: "The update can install it, and checks again before the stop.",
+		when:   func(s situation) bool { return s.i.Path == Update && s.i.Ahead && s.File.Kind == storage.NoJava },
 	}, {
 		Checks: []Check{KeyStores}, Case: "`ops roll` has begun.", Reason: "It has checked all its nodes first, and each check starts a JVM.",
 		intent: func(i Intent) bool { return i.Path == Roll && !i.Ahead },
@@ -125,7 +130,11 @@ func Omissions() []Omission {
 		{"`ops disk free` without a machine", "The brokers are full or down. Its plan states the outage and the loss."},
 		{"A quorum recovery, and any election for an offline partition", "There is no leader to protect. Both compare the replicas' logs."},
 		{"A controller that has left the quorum, and a node that has not started", "Nothing relies on it."},
-		{"The restart or resynchronization of a ZooKeeper member", "No Kafka leader changes. The ensemble has its own check of the members' data, which skips the files of a member until it is adopted."},
+		{
+			"The restart or resynchronization of a ZooKeeper member",
+			"No Kafka leader changes. The ensemble has its own check of the members' data and Java, " +
+				"which skips the files of a member until it is adopted.",
+		},
 		{"The topic of `ops verify`", "It holds only test records."},
 		{"`systemctl`, a boot, and Kafka's own elections", "weir is not running. [The start check](../power-failures.md) protects the records."},
 	}

@@ -68,6 +68,7 @@ const (
 	DataFiles    Check = "data files"
 	StartupFiles Check = "startup files"
 	Installation Check = "installation"
+	Java         Check = "Java"
 	KeyStores    Check = "key stores"
 	Scanned      Check = "scan"
 	Gaps         Check = "gaps"
@@ -88,6 +89,7 @@ func Requirements() []Requirement {
 		{DataFiles, "Each broker can write its replicas and read its checkpoints. Otherwise, it can halt when a leader changes."},
 		{StartupFiles, "Kafka accepts every directory in a log directory, `meta.properties` and the metadata log."},
 		{Installation, "The unit, the program, the configuration and the files that it names are usable."},
+		{Java, "The Java on the service's `PATH`, or in its `JAVA_HOME`, is executable and new enough."},
 		{KeyStores, "A restarted node can load its key stores, and its peers accept them."},
 		{Scanned, "Every inspection of a node has run to its end."},
 		{Gaps, "A new leader has all unexpired records of the current one."},

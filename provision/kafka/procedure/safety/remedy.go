@@ -81,6 +81,8 @@ func (f Facts) Remedies(n Node) func(storage.DamagedFile) string {
 		switch {
 		case d.Kind == storage.BadInstallation:
 			return repair
+		case d.IsJava():
+			return d.JavaRemedy
 		case d.RenamedTo != "":
 			return n.run("mv -T " + remote.QuoteAll(path.Join(d.Dir, d.RenamedTo), d.File()))
 		case d.Kind == storage.ForeignDirectory:
