@@ -3,6 +3,8 @@ package preflight
 import (
 	"net/netip"
 	"slices"
+
+	"weir/provision/host"
 )
 
 // checkNames verifies that each listen address belongs to its machine, that host names resolve on every
@@ -88,6 +90,9 @@ func (s observation) addressHint() string {
 	fix := "in the machine's entry in the stack file, set address to the one that the other machines can reach"
 	if own := s.ownAddresses(); len(own) == 1 {
 		fix = "in the machine's entry in the stack file, set address: " + own[0]
+	}
+	if s.installed(host.Component) {
+		fix = "add the address to the machine's network configuration; if it has changed permanently, then " + fix
 	}
 	return fix + ", with sshAddress: " + s.Host.Address + " (docs/ssh.md#machines-behind-nat)"
 }

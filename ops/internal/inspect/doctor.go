@@ -25,6 +25,7 @@ import (
 	"weir/provision/inventory"
 	"weir/provision/kafka/procedure"
 	"weir/provision/message/phrase"
+	"weir/provision/preflight"
 	"weir/provision/remote"
 )
 
@@ -35,8 +36,9 @@ func (a commands) doctorCommand() *cobra.Command {
 		Short: "Diagnose problems with this host, the stack, the machines and the brokers",
 		Long: `Check this host, the stack, and the connections to each machine and to the brokers, and run the
 read-only checks of "ops verify". Problems are listed in the order in which to fix them, each with a
-suggested fix. In a secured cluster, it also lists the requests that were denied in the last hour, and
-the lines of the stack file that would allow them.
+suggested fix. A machine whose service fails also gets the checks of "ops preflight". In a secured
+cluster, it also lists the requests that were denied in the last hour, and the lines of the stack file
+that would allow them.
 
 This command makes no changes and works even when other commands fail. It exits with 0 if no
 problems are found, and with 10 otherwise.`,
@@ -118,6 +120,7 @@ func (a commands) diagnoseCluster(ctx context.Context, r *doctor.Report, s *opsc
 		r.RequireUpdate()
 	}
 	r.Mounts(found.Machines)
+	r.Preflight(ctx, s, found, checks, a.preflightSubjects)
 	a.checkQuorum(ctx, r, s, update != nil)
 	r.Disks(found) // a full disk can cause all the following problems
 	r.Causes(checks)
@@ -125,6 +128,7 @@ func (a commands) diagnoseCluster(ctx context.Context, r *doctor.Report, s *opsc
 	r.EmptyDirs(ctx, s, found.Machines)
 	r.Cluster(ctx, s, found.Kafka)
 	r.CrashLoops(ctx, s, found)
+	r.RecentCrashes(ctx, s, found)
 	r.Services(found, changing)
 	r.Partitions(found)
 	r.InternalTopics(ctx, s, found)
@@ -135,6 +139,23 @@ func (a commands) diagnoseCluster(ctx context.Context, r *doctor.Report, s *opsc
 	r.Unfinished(unfinished)
 	r.Remaining(checks, found.Health)
 	r.DeniedRequests(ctx, s, found.Machines)
+}
+
+// preflightSubjects returns the stack file's requirements for the machines, and the checks that it disables.
+func (a commands) preflightSubjects() (subjects []preflight.Subject, skip []string, err error) {
+	if a.Inventory != "" {
+		return nil, nil, errors.New("an inventory does not list them")
+	}
+	p, err := a.Project()
+	if err != nil {
+		return nil, nil, err
+	}
+	config, err := a.ReadConfig(p)
+	if err != nil {
+		return nil, nil, errors.New("the stack file is invalid, or does not declare the machines")
+	}
+	subjects, err = config.Subjects(p.Root)
+	return subjects, config.OS.SkipChecks, err
 }
 
 // loadCluster returns the cluster description from the inventory file, the stack's state or the stack file, in

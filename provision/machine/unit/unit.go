@@ -78,6 +78,8 @@ type Process struct {
 	Status string
 	// Restarts is the number of automatic restarts since the last explicit start.
 	Restarts int
+	// Exit is known only if the unit has failed, or systemd has restarted it.
+	Exit Exit
 	// JournalTail holds the last lines of the unit's journal. Errors holds the most recent error lines.
 	JournalTail, Errors []string
 }
@@ -98,10 +100,16 @@ func (p Process) FailureReason() string {
 	return p.DescribeState()
 }
 
-// DescribeState describes the unit's state and quotes its last journal lines. If those lines do not explain the exit, it
-// quotes the most recent errors instead.
+// DescribeState describes the unit's state and its last exit, and quotes its last journal lines. If those lines do not
+// explain the exit, it quotes the most recent errors instead.
 func (p Process) DescribeState() string {
 	why := fmt.Sprintf("service is %s (%s) after %s", p.Active, p.Sub, phrase.Count(p.Restarts, "automatic restart"))
+	if p.Exit != (Exit{}) {
+		why += "; " + p.Exit.String()
+	}
+	if p.Exit.Killed() { // the process had no chance to log anything about it
+		return why
+	}
 	words := slices.DeleteFunc(slices.Clone(p.JournalTail), routine.MatchString)
 	if len(p.Errors) > 0 && !slices.ContainsFunc(words[max(0, len(words)-linesShown):], func(line string) bool { return !ordinaryLogLine.MatchString(line) }) {
 		words = p.Errors // the last lines already belong to the next start
@@ -163,7 +171,9 @@ func Inspect(ctx context.Context, machine remote.Runner, unit string) (Process, 
 	u := remote.Quote(unit)
 	out, err := machine.Run(ctx, remote.Script{Step: "inspecting " + unit, Root: true, Limit: maxOutputBytes, Text: "export LC_ALL=C\n" +
 		"state=$(systemctl show --property=InvocationID,ActiveState,SubState,StatusText,NRestarts " + u + ")\nprintf '%s\\n' \"$state\"\n" +
-		"case $state in *ActiveState=failed*|*NRestarts=[1-9]*) # else nobody asks why it fell\n" +
+		"case $state in *ActiveState=failed*|*SubState=auto-restart*|*NRestarts=[1-9]*) # it has crashed\n" +
+		"  journalctl --unit " + u + " --identifier systemd --lines 50 --no-pager --output cat 2>/dev/null |\n" +
+		"    grep -F " + remote.Quote(exitMessage) + " | tail -n 1 | cut -c1-300 | sed 's/^/Exit=/'\n" +
 		"  journalctl --unit " + u + " --since=-15min --no-pager --output cat 2>/dev/null | grep -E -A 1 " + remote.Quote(errorLine) + " | tail -n " + strconv.Itoa(3*linesShown) + " | cut -c1-300 | sed 's/^/Error=/' ;;\nesac\necho\n" +
 		"journalctl --unit " + u + " --lines " + strconv.Itoa(journalLines) + " --no-pager --output cat 2>/dev/null | cut -c1-300\n"})
 	if err != nil {
@@ -223,6 +233,8 @@ func parse(text string) Process {
 			} else if n := len(p.Errors); n > 0 && exception.MatchString(value) {
 				p.Errors[n-1] += ": " + value
 			}
+		case "Exit":
+			p.Exit = parseExit(value)
 		case "InvocationID":
 			if invocation.MatchString(value) {
 				p.Invocation = value

@@ -110,3 +110,19 @@ func TestAge(t *testing.T) {
 		}
 	}
 }
+
+func TestDescribeState_SaysHowProcessEnded(t *testing.T) {
+	const memory = "killed by SIGKILL, which usually means that the machine or its cgroup ran out of memory"
+	for exit, want := range map[string]string{
+		"code=killed, status=9/KILL":    memory,
+		"code=exited, status=137/n/a":   memory,
+		"code=dumped, status=6/ABRT":    "killed by SIGABRT; last log lines: INFO",
+		"code=exited, status=1/FAILURE": "exited with code 1; last log lines: INFO",
+		"code=unknown":                  "1 automatic restart; last log lines: INFO",
+	} {
+		p := parse("NRestarts=1\nExit=weir-kafka.service: Main process exited, " + exit + "\n\nINFO\n")
+		if got := p.DescribeState(); !strings.HasSuffix(got, want) {
+			t.Errorf("%s: got %q, want it to end with %q", exit, got, want)
+		}
+	}
+}

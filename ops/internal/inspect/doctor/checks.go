@@ -22,6 +22,12 @@ func (r *Report) Causes(checks report.Report) {
 			case report.DamagedFile:
 				r.add("machine", f.Machine, Bad, f.Found, fixOf(f))
 				r.damaged = append(r.damaged, strings.Split(f.Machine, ", ")...)
+			case report.UnusableJava:
+				r.add("machine", f.Machine, Bad, f.Found, fixOf(f))
+				r.unfit = append(r.unfit, strings.Split(f.Machine, ", ")...)
+			case report.StaleAddress:
+				r.add("machine", f.Machine, Bad, f.Found, fixOf(f))
+				r.blocked = "restart the node first, as described above"
 			case report.WaitingNode:
 				r.add("machine", f.Machine, Bad, f.Found, fixOf(f))
 				r.blocked = "end the wait first, as described above"
@@ -89,6 +95,8 @@ func ownFindings(c report.Result) []report.Finding {
 func (r *Report) explains(f report.Finding) bool {
 	switch f.Kind {
 	case report.Frozen, report.WaitingNode, report.Disconnected, report.DamagedFile, report.HarmfulSetting, report.MissingTopic, report.OfflinePartition, report.UnfinishedRestore:
+		return true
+	case report.UnusableJava, report.StaleAddress:
 		return true
 	}
 	if f.Cause {

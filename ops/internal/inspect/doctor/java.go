@@ -15,13 +15,14 @@ func (r *Report) Java(machines []status.Machine) {
 	outdated, services := map[string][]string{}, map[string]string{}
 	for _, m := range machines {
 		for _, v := range m.Services {
-			if v.JavaReplaced() {
+			if v.JavaReplaced() && !r.isUnfit(m.Name) { // otherwise, it would not start again
 				outdated[v.Unit], services[v.Unit] = append(outdated[v.Unit], m.Name), v.Component
 			}
 		}
 	}
 	for _, unit := range slices.Sorted(maps.Keys(outdated)) {
-		r.Advise("cluster", "java", unit+" on "+phrase.List(outdated[unit])+" runs a JVM whose files were replaced or deleted",
+		const problem = " runs a JVM whose files were replaced, or that is no longer the default"
+		r.Advise("cluster", "java", unit+" on "+phrase.List(outdated[unit])+problem,
 			"to load the installed JVM, run `"+restartCommand(services[unit])+"`")
 	}
 }

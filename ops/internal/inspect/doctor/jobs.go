@@ -9,6 +9,7 @@ import (
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
+	"weir/provision/machine/unit"
 	"weir/provision/message/phrase"
 )
 
@@ -36,7 +37,7 @@ func (r *Report) jobProblem(job status.Job, problem jobprobe.Problem) bool {
 	case problem.Found == "":
 		return false
 	case slices.Contains(r.fullDisks, job.Machine), problem.Fix == "" && r.needsUpdate:
-		fix = r.crashFix(job.Machine, nil, "")
+		fix = r.crashFix(job.Machine, nil, "", unit.Exit{})
 	case problem.Fix == "":
 		fix = "correct that cause, and the job restarts automatically; for details, run " + logs
 	}

@@ -63,6 +63,8 @@ type Report struct {
 	diagnosedJobs []string
 	// damaged lists the machines with a damaged file.
 	damaged []string
+	// unfit lists the machines that fail a preflight check, or whose Java cannot start a server.
+	unfit []string
 	// blocked is the fix for the consequences of a broken connection or a frozen process. It is empty if there is neither.
 	blocked string
 	// needsUpdate is true if there is no finished update to return to.

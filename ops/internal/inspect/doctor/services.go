@@ -29,8 +29,16 @@ func (r *Report) Services(found status.Status, changing bool) {
 		fix = "restore the quorum first, as described above"
 	case len(r.fullDisks) > 0: // a server in a crash loop can appear to be starting or running
 		fix = freeDiskFirst + ", then run `ops repair`"
+	case len(r.crashing) > 0 && !slices.ContainsFunc(stopped, needsStart):
+		fix = "fix the crash first, as described above; systemd then restarts the service"
+		stopped = append(stopped, starting...)
 	case len(r.crashing) > 0:
 		fix, stopped = "fix the crash first, as described above; if a service is then still stopped, run `ops repair`", append(stopped, starting...)
+	case len(stopped) == 0 && slices.ContainsFunc(failingMachines(found), r.isUnfit):
+		fix = fixMachineFirst
+		stopped = starting
+	case slices.ContainsFunc(stopped, func(m status.Machine) bool { return r.isUnfit(m.Name) }):
+		fix = fixMachineFirst + "; if a service is then still stopped, run `ops repair`"
 	case len(stopped) == 0 && len(starting) > 0 && r.blocked == "":
 		fix = strings.Join(status.Status{Machines: starting}.Starting(), ", ") + "; wait for startup to finish, then check again"
 		stopped = starting
@@ -67,6 +75,15 @@ func hasStoppedService(m status.Machine) bool {
 		return v.CrashLooping() || v.Down() && !v.Skipped() && v.Active != "activating"
 	})
 }
+
+// needsStart reports whether a machine has a stopped service that systemd will not start by itself.
+func needsStart(m status.Machine) bool {
+	return slices.ContainsFunc(m.Services, func(v status.Service) bool {
+		return v.Down() && !v.Skipped() && !v.Restarting() && v.Active != "activating"
+	})
+}
+
+func (r *Report) isUnfit(machine string) bool { return slices.Contains(r.unfit, machine) }
 
 // isStarting reports whether a recent start explains why something on a machine is down. A broker that responds has
 // finished starting, even if it is not registered.

@@ -34,3 +34,20 @@ func TestProbe_DetectsDeletedJVM(t *testing.T) {
 		}
 	}
 }
+
+func TestProbe_DetectsChangedDefaultJVM(t *testing.T) {
+	// A copy of the shell is started through a link, and probes itself before and after the link changes.
+	const setup = `install -D /bin/sh 17/bin/java; install -D /bin/sh 21/bin/java; ln -s 17/bin/java java
+exec "$PWD/java" -c "$1"`
+	script := prelude + "process $$ true; echo changed; ln -sf 21/bin/java java; process $$ true"
+	sh := exec.CommandContext(t.Context(), "sh", "-ec", setup, "sh", script)
+	sh.Dir = t.TempDir()
+	out, err := sh.Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	before, after, _ := strings.Cut(string(out), "changed\n")
+	if strings.Contains(before, "replaced\t") || !strings.Contains(after, "replaced\t") {
+		t.Errorf("got\n%s\nwant the JVM to be replaced only after the change", out)
+	}
+}

@@ -48,6 +48,8 @@ type Machine struct {
 	// Ports holds the TCP ports that have a listener, and Jobs the units of all jobs that weir has installed.
 	Ports map[int]bool `json:"-"`
 	Jobs  []string     `json:"-"`
+	// Network has the addresses of those listeners.
+	Network Network `json:"-"`
 	// ClusterID and BrokerID come from Kafka's meta.properties.
 	ClusterID, BrokerID string `json:"-"`
 	// DataDirs lists the declared data directories, and Mounts the mounts of these and of all recorded ones.
@@ -104,7 +106,8 @@ type Process struct {
 	State              string
 	User               int64
 	Limit, Files, Maps int64
-	// JavaReplaced is true if the process has mapped a JVM file that is no longer on disk. It is unknown if Maps is 0.
+	// JavaReplaced is true if the process has mapped a JVM file that is no longer on disk, or if its java command now
+	// leads to another JVM. It is unknown if Maps is 0.
 	JavaReplaced bool
 }
 

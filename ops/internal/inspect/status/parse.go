@@ -40,10 +40,12 @@ func (q probe) parse(output *reply.Recorder, m *Machine) error {
 			m.Load = number(rest)
 		case kind == "most" && len(f) == 3:
 			m.Files, m.Maps = MinKnown(count(f[0]), count(f[1])), count(f[2])
-		case kind == "listens":
-			if port, err := strconv.ParseUint(rest, 16, 16); err == nil {
-				m.Ports[int(port)] = true
-			}
+		case kind == "listens" && len(f) > 0:
+			m.addSocket(f)
+		case kind == "own":
+			m.Network.addOwn(rest)
+		case kind == "resolves" && len(f) == 2 && slices.Contains(q.hosts, f[0]):
+			m.Network.addResolved(f[0], f[1])
 		case kind == "job":
 			m.Jobs = append(m.Jobs, Sanitize(rest))
 		case kind == "unit" && rest == "":

@@ -67,6 +67,8 @@ type probe struct {
 	// directory. Each is empty if the machine has no such server.
 	myid, meta, home string
 	reserve          mount.Reserve
+	// hosts are the advertised hosts of the machine's Kafka nodes.
+	hosts []string
 }
 
 // dataDir is a data directory, with the component that owns it and the index of its service, or -1.
@@ -96,6 +98,7 @@ func probeFor(c inventory.Cluster, machine string) (q probe) {
 		}
 	}
 	q.reserve = ReserveOf(c, machine)
+	q.hosts = nodeHosts(c, machine)
 	return q
 }
 
@@ -118,20 +121,28 @@ row booted "$(systemctl show --value -p UserspaceTimestampMonotonic 2>/dev/null)
 nofile() { soft= hard=; while read -r _ name _ soft hard _ && [ "$name" != open ]; do :; done <"/proc/$1/limits"; }
 nofile 1
 row most "$(cat /proc/sys/fs/nr_open)" "$hard" "$(cat /proc/sys/vm/max_map_count)"
-awk 'FNR > 1 && $4 == "0A" { n = split($2, a, ":"); print "listens\t" a[n] }' /proc/net/tcp /proc/net/tcp6 2>/dev/null | sort -u
+awk 'FNR > 1 && $4 == "0A" { split($2, a, ":"); print "listens\t" a[2] "\t" a[1] }' \
+  /proc/net/tcp /proc/net/tcp6 2>/dev/null | sort -u
 for f in /etc/systemd/system/weir-job-*.service; do if [ -e "$f" ]; then row job "${f##*/}"; fi; done
 maps() { # in a container, only the process's own user can read them
   cat "/proc/$1/maps" || setpriv --reuid="${2%:*}" --regid="${2#*:}" --clear-groups -- cat "/proc/$1/maps"
 }
 count() { files=$#; [ -L "$1" ] || [ $# -gt 1 ] || files=0; }
+superseded() { # PID MAPPED: the java command that started the process now leads to another file
+  [ -f "$2" ] && command=$(tr '\0' '\n' <"/proc/$1/cmdline" | head -n 1) || return
+  case $command in /*/java) [ "$(readlink -f -- "$command")" != "$2" ] ;; *) false ;; esac
+}
 process() { # PID COMMAND, where the command prints its Kafka version
   [ "$1" -gt 0 ] && read -r state <"/proc/$1/stat" || return
   state=${state##*) } owner=$(stat -c %u:%g "/proc/$1")
   count "/proc/$1/fd"/*
-  set -- "$1" "$("$2" "$1")" $(maps "$1" "$owner" | awk '/ \(deleted\)$/ && /\/(bin\/java|libjvm\.so|lib\/modules)[^\/]*$/ { n++ } END { print NR, n + 0 }')
+  set -- "$1" "$("$2" "$1")" $(maps "$1" "$owner" | awk '
+    / \(deleted\)$/ && /\/(bin\/java|libjvm\.so|lib\/modules)[^\/]*$/ { n++ }
+    NF == 6 && /\/bin\/java$/ { java = $6 }
+    END { print NR, n + 0, java }')
   nofile "$1"
   row process "$1" "${state%% *}" "${owner%:*}" "$soft" "$files" "$3" "$2"
-  if [ "$4" -gt 0 ]; then row replaced "$1"; fi
+  if [ "$4" -gt 0 ] || superseded "$1" "${5-}"; then row replaced "$1"; fi
 }
 ` + kafka.VersionFunctions + `disk() {
   at=$3
@@ -177,6 +188,7 @@ set -- $(printf '%s\n' "$units" | sed -n 's/^MainPID=//p')
 	if q.meta != "" {
 		fmt.Fprintf(&b, "head -c 4096 %s 2>/dev/null | sed -n 's/^\\(cluster\\.id\\|broker\\.id\\|node\\.id\\)=/meta\\t\\1\\t/p'\n", remote.Quote(q.meta))
 	}
+	b.WriteString(networkScript(q.hosts))
 	b.WriteString("echo end\n")
 	return b.String()
 }

@@ -57,7 +57,7 @@ func (c *checker) requireMetadata(ctx context.Context, from time.Time) (clusterM
 // brokers must agree on the cluster ID (also in meta.properties) and the controller, and run the same version,
 // as determined from the jar that the process has open. In KRaft mode, every declared controller must be a
 // voter that has its data and follows the leader, and there must be no other voters. No file that a node needs for a restart may be
-// missing, truncated or owned by another user.
+// missing, truncated or owned by another user, and the Java of its next start must be new enough.
 func checkBrokers(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("waiting for all brokers to respond")
 	var files sync.WaitGroup

@@ -67,9 +67,15 @@ func (c *checker) externalListeners(ctx context.Context, r *recorder) (verified 
 	counts := parallel.Map(c.cluster.Kafka.ExternalListeners, func(l inventory.ExternalListener) (n int) {
 		routes, skipped := routesOf(l), map[error][]string{}
 		for i, err := range c.followAll(ctx, l, routes) {
+			var explained []report.Finding
+			if errors.Is(err, errUnreachable) {
+				explained = c.explainUnreachable(ctx, routes[i])
+			}
 			switch to := routes[i]; {
 			case err == nil:
 				n++
+			case len(explained) > 0:
+				r.fail(explained...)
 			case errors.Is(err, errUnreachable), errors.Is(err, errUnidentified):
 				skipped[err] = append(skipped[err], to.address)
 			default:

@@ -83,10 +83,22 @@ func evalFiles(facts safety.Facts, n safety.Node) (f []report.Finding) {
 	}
 	remedy := facts.Remedies(n)
 	for _, same := range table.Group(n.Scan.Damage, remedy) {
+		if same[0].IsJava() {
+			f = append(f, unusableJava(n.Machine, n.Disk.Unit, storage.Damage(same).String(), remedy(same[0])))
+			continue
+		}
 		f = append(f, report.Finding{
 			Kind: report.DamagedFile, Machine: n.Machine, Found: storage.Damage(same).String(), Expected: "intact files for the next start of " + n.Disk.Unit,
 			Next: remedy(same[0]), Cause: true, Persistent: true, NeedsRebuild: same[0].NeedsRebuild() && same[0].RenamedTo == "",
 		})
 	}
 	return f
+}
+
+// unusableJava returns the finding for a service whose next start would fail because of its Java.
+func unusableJava(machine, unit, problem, remedy string) report.Finding {
+	return report.Finding{
+		Kind: report.UnusableJava, Machine: machine, Found: problem, Expected: "a Java that can start " + unit,
+		Next: remedy, Cause: true, Persistent: true,
+	}
 }

@@ -36,7 +36,8 @@ const (
 // loaded at startup, is overdue for renewal, and no listener has failed to reload a renewed one.
 // Every node can reach every controller. Each address of an external listener that
 // this host can reach leads to the right broker, with a valid certificate; the others are listed in a
-// warning. With OAuth, every broker has the identity provider's signing keys.
+// warning, unless the listener is bound to another address of the same machine.
+// With OAuth, every broker has the identity provider's signing keys.
 func checkListeners(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("querying the advertised listeners")
 	var wg sync.WaitGroup

@@ -188,8 +188,11 @@ func stopped(u status.Service) bool {
 // evalPort checks on the machine itself that the service is listening. Network reachability is checked
 // separately.
 func evalPort(c inventory.Cluster, s status.Machine, u status.Service, port int) []report.Finding {
-	if !u.Running() || port == 0 || s.Ports[port] {
+	if !u.Running() || port == 0 {
 		return nil
+	}
+	if s.Ports[port] {
+		return evalStaleAddress(c, s, u, port)
 	}
 	m, _ := c.Machine(s.Name)
 	return []report.Finding{{

@@ -56,6 +56,9 @@ func evalMemberData(all zookeeper.Inspection) (f []report.Finding) {
 		add := func(found, expected, next string) {
 			f = append(f, report.Finding{Kind: report.DamagedFile, Machine: name, Found: found, Expected: expected, Next: next, Cause: true, Persistent: true})
 		}
+		if problem, remedy := m.JavaProblem(); problem != "" {
+			f = append(f, unusableJava(name, zookeeper.Unit, "ZooKeeper: "+problem, remedy))
+		}
 		if m.Diverged != "" {
 			add("ZooKeeper: "+m.Diverged, "the same znodes on all members", resync)
 		}

@@ -148,6 +148,10 @@ const (
 	HarmfulSetting
 	// DamagedFile explains why a node crashes, or would at its next start.
 	DamagedFile
+	// UnusableJava is a Java runtime with which a server cannot start.
+	UnusableJava
+	// StaleAddress is a node that listens on a former address of its host name.
+	StaleAddress
 )
 
 // ExitCode returns 0 if the cluster is healthy, 10 if it is unhealthy, 1 if it could not be checked, and 2 if
