@@ -176,7 +176,7 @@ echo "sudo: a password is required" >&2; exit 1`
 		"preflight --stack prod", "status --inventory inventory.json", "doctor --inventory inventory.json",
 	} {
 		out := expectOps(t, line, false, "sudo allows only some commands", "admin ALL=(root) NOPASSWD: ALL")
-		if strings.Contains(out, "sudoPassword") || strings.Contains(out, "unreachable") {
+		if strings.Contains(out, "sudoPassword") || strings.Contains(out, "reachable") {
 			t.Errorf("ops %s: got %s, want neither a password nor an unreachable machine", line, out)
 		}
 	}

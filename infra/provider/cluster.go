@@ -37,7 +37,10 @@ func (e *Env) construct(ctx context.Context, req p.ConstructRequest) (p.Construc
 	slices.Sort(req.Dependencies)
 	req.Dependencies, req.Inputs = slices.Compact(req.Dependencies), property.Map{}
 	return p.ProgramConstruct(ctx, req, func(ctx *pulumi.Context, _, name string, _ pulumiprovider.ConstructInputs, opts pulumi.ResourceOption) (*pulumiprovider.ConstructResult, error) {
-		c, err := clusterresource.New(ctx, e.Project, name, inputs, &e.update.Clusters, func(text string) string { return recorder.Render(request, text) }, pulumi.Composite(opts, aliases, e.update.ObserveChildren(req.Urn)))
+		render := func(text string) string { return recorder.Render(request, text) }
+		useSSHConfig := func(file string) error { return e.sshConfig.use(request, file) }
+		opts = pulumi.Composite(opts, aliases, e.update.ObserveChildren(req.Urn))
+		c, err := clusterresource.New(ctx, e.Project, name, inputs, &e.update.Clusters, render, useSSHConfig, opts)
 		if err != nil {
 			return nil, adapter.Rendered(request, adapter.Formatted(err), nil)
 		}

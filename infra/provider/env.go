@@ -38,6 +38,7 @@ type Env struct {
 	client     configuredClient
 	admins     adminpool.Cache
 	containers containers
+	sshConfig  sharedSSHConfig
 }
 
 // Options holds the settings of one ops run. When the pulumi CLI runs the provider, a few of them come from

@@ -136,14 +136,15 @@ func Run(ctx context.Context, cli CLI, sampler reassign.Sampler) error {
 		return err
 	}
 	defer env.Close()
-	if err := stackprogram.ExportStackSSHConfig(env.Project); err != nil {
-		return err
-	}
 	leave, err := env.update.Join(timeout.With(ctx, max(slow, 1)), os.Getppid())
 	if err != nil {
 		return hint.Wrap(err, "set TMPDIR to a writable local directory")
 	}
 	defer leave()
+	if err := env.sshConfig.join(ctx, os.Getppid(), stackprogram.StackSSHConfig(env.Project)); err != nil {
+		return err
+	}
+	defer env.sshConfig.siblings.Close()
 	done := make(chan error, 1)
 	go func() {
 		done <- pulumiprovider.MainContext(ctx, Name, adapter.ServeWithAliases(Name, Version, provider))

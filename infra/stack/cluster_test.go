@@ -86,7 +86,9 @@ func construct(t *testing.T, inputs string, config map[string]string) (*clusterR
 		if err := ctx.RegisterResource("cloud:index:VM", "vm", nil, vm); err != nil {
 			return err
 		}
-		c, err := clusterresource.New(ctx, "/project", "events", resource.FromResourcePropertyValue(values).AsMap(), &owners, strings.Clone, pulumi.DependsOn([]pulumi.Resource{vm}))
+		inputs := resource.FromResourcePropertyValue(values).AsMap()
+		after := pulumi.DependsOn([]pulumi.Resource{vm})
+		c, err := clusterresource.New(ctx, "/project", "events", inputs, &owners, strings.Clone, nil, after)
 		if err != nil {
 			return err
 		}

@@ -62,7 +62,7 @@ func Run(ctx context.Context, connect func(remote.Host) remote.Runner, cluster s
 		case slices.Contains(o.Skip, c.name):
 			skip("disabled by os.skipChecks in the stack file")
 		case c.name != checks[0].name && len(reachable(seen)) == 0:
-			skip("no machine is reachable")
+			skip(whyNoneInspected(seen))
 		default:
 			c.evaluate(seen, &result)
 		}
@@ -192,4 +192,12 @@ func (s *observation) reach(ctx context.Context, r remote.Runner) error {
 		}
 	}
 	return err
+}
+
+// whyNoneInspected returns the reason for skipping the checks if the inspection of every machine has failed.
+func whyNoneInspected(seen []observation) string {
+	if slices.ContainsFunc(seen, func(s observation) bool { return errors.As(s.err, new(*remote.SudoError)) }) {
+		return "weir has no root access to any machine"
+	}
+	return "no machine is reachable"
 }

@@ -40,8 +40,11 @@ type Cluster struct {
 // New registers a Cluster resource and its children for the project in root. It registers nothing if the inputs are
 // invalid. The dependencies in opts also apply to each child, so that the children are deleted before the machines.
 // owners maps the names of the program's clusters to the names of their resources. New adds this one. render rewrites the
-// commands in a warning.
-func New(ctx *pulumi.Context, root, name string, given property.Map, owners *sync.Map, render func(string) string, opts pulumi.ResourceOption) (*Cluster, error) {
+// commands in a warning. If the children need a ProxyCommand, useSSHConfig first receives the path of ssh.config.
+func New(
+	ctx *pulumi.Context, root, name string, given property.Map, owners *sync.Map,
+	render func(string) string, useSSHConfig func(file string) error, opts pulumi.ResourceOption,
+) (*Cluster, error) {
 	in, err := readInputs(given)
 	if err != nil {
 		return nil, err
@@ -52,6 +55,11 @@ func New(ctx *pulumi.Context, root, name string, given property.Map, owners *syn
 	}
 	if owner, _ := owners.LoadOrStore(d.Config.Name, name); owner != name { // the two would share a CA
 		return nil, fmt.Errorf("name: %s is already the name of the cluster of resource %s", d.Config.Name, owner)
+	}
+	if d.Config.UsesProxyCommand() {
+		if err := useSSHConfig(d.Config.SSH.Config); err != nil {
+			return nil, err
+		}
 	}
 	options, err := pulumi.NewResourceOptions(opts)
 	if err != nil {
@@ -89,9 +97,6 @@ func (in *inputs) declaration(ctx *pulumi.Context, root, name string) (*declare.
 		Unpinned: true, // the Instances resource is declared only if every machine can be verified
 	}, secrets)
 	if err != nil {
-		return nil, err
-	}
-	if err := program.ExportSSHConfig(cfg); err != nil {
 		return nil, err
 	}
 	merged, err := parse.Merged(string(in.given), cfg.Included) // a repair ignores edits in those files too

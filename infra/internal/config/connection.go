@@ -120,3 +120,9 @@ func (c Config) CheckHost(m Machine) error {
 	_, _, err := c.completed(c.declared(m))
 	return err
 }
+
+// UsesProxyCommand reports whether a machine or a jump host is reached through a ProxyCommand of ssh.config.
+func (c Config) UsesProxyCommand() bool {
+	proxied := func(m Machine) bool { return c.Host(c.Root, m).FirstHop().ProxyAlias != "" }
+	return slices.ContainsFunc(c.Machines, proxied)
+}

@@ -17,8 +17,7 @@ import (
 )
 
 const (
-	dirFormat  = "weir-engine-%d-"
-	socketName = "s"
+	dirFormat = "weir-engine-%d-"
 	// maxTempDir leaves room in a socket's path, which macOS limits to 104 bytes.
 	maxTempDir = 64
 	// queryTimeout only ends the wait for a frozen process. A handler has its own, shorter timeouts.
@@ -28,12 +27,14 @@ const (
 // Member is one process's membership in the group of an engine. Q is the type of a query, and R of a response.
 type Member[Q, R any] struct {
 	engine   int
+	group    string
 	dir      string
 	listener net.Listener
 }
 
-// Join serves queries from the other processes of an engine until Close is called.
-func Join[Q, R any](engine int, handle func(Q) R) (*Member[Q, R], error) {
+// Join serves queries from the other processes of an engine until Close is called. group is a short name for the
+// type of the queries.
+func Join[Q, R any](engine int, group string, handle func(Q) R) (*Member[Q, R], error) {
 	temp := os.TempDir()
 	if len(temp) > maxTempDir {
 		temp = "/tmp"
@@ -47,12 +48,12 @@ func Join[Q, R any](engine int, handle func(Q) R) (*Member[Q, R], error) {
 	if err != nil {
 		return nil, err
 	}
-	listener, err := net.Listen("unix", filepath.Join(dir, socketName))
+	listener, err := net.Listen("unix", filepath.Join(dir, group))
 	if err != nil {
 		return nil, errors.Join(err, os.Remove(dir))
 	}
 	go serve(listener, handle)
-	return &Member[Q, R]{engine, dir, listener}, nil
+	return &Member[Q, R]{engine, group, dir, listener}, nil
 }
 
 // members maps the directories of the current user's providers to the process ids of their engines.
@@ -97,7 +98,7 @@ func (m *Member[Q, R]) Query(ctx context.Context, query Q) (all []R, err error) 
 			continue
 		}
 		var response R
-		switch err := exchange(ctx, filepath.Join(dir, socketName), query, &response); {
+		switch err := exchange(ctx, filepath.Join(dir, m.group), query, &response); {
 		case err == nil:
 			all = append(all, response)
 		case !errors.Is(err, syscall.ECONNREFUSED) && !errors.Is(err, os.ErrNotExist):

@@ -11,7 +11,7 @@ import (
 func TestQuery(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir())
 	join := func(engine int, name string) *Member[string, string] {
-		m, err := Join(engine, func(query string) string { return query + name })
+		m, err := Join(engine, "s", func(query string) string { return query + name })
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -13,7 +13,8 @@ import (
 // It also copies their stored claims. The engine refreshes with a provider's old configuration. If that has changed, as after every
 // edit of a stack file, it then starts this process and stops the old one.
 func (s *State) Join(ctx context.Context, engine int) (leave func() error, err error) {
-	if s.siblings, err = siblings.Join(engine, func(q query) []Claim { return s.claims(ctx, q) }); err != nil {
+	s.siblings, err = siblings.Join(engine, "s", func(q query) []Claim { return s.claims(ctx, q) })
+	if err != nil {
 		return nil, err
 	}
 	others, _ := s.siblings.Query(ctx, query{Snapshot: true}) // an update also works without a refresh
