@@ -12,6 +12,7 @@ import (
 	"weir/infra/provider/internal/update"
 	"weir/provision/inventory"
 	"weir/provision/message/hint"
+	"weir/provision/network"
 )
 
 // Driver is the program that runs the engine.
@@ -31,7 +32,7 @@ type CLI struct {
 	// Verify runs the checks of ops verify.
 	Verify Verifier
 	// Review returns the components' warnings about a change, such as the removal of a topic that no backup covers.
-	Review func(ctx context.Context, applied, declared inventory.Cluster) []string
+	Review func(ctx context.Context, n *network.Network, applied, declared inventory.Cluster) []string
 }
 
 // rendering returns the context for a request of the Pulumi CLI.

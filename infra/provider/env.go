@@ -13,16 +13,18 @@ import (
 	"weir/provision/fleet"
 	"weir/provision/kafka/client/adminpool"
 	"weir/provision/kafka/procedure/reassign"
+	"weir/provision/network"
 	"weir/provision/release"
 	"weir/provision/remote"
 	"weir/provision/workstation/consent"
+	"weir/provision/workstation/runlog"
 )
 
 // Env holds the dependencies shared by all resources.
 type Env struct {
 	Fleet *fleet.Fleet
 	Store *release.Store
-	// Direct dials from this host. If it is nil, a net.Dialer is used.
+	// Direct dials from this host. If it is nil, the network's dialer is used.
 	Direct remote.Dialer
 	// Runs records the provider's activity. If it is nil, nothing is recorded.
 	Runs *Runs
@@ -39,6 +41,8 @@ type Env struct {
 	admins     adminpool.Cache
 	containers containers
 	sshConfig  sharedSSHConfig
+	// ownsNetwork is true if Close must close the network.
+	ownsNetwork bool
 }
 
 // Options holds the settings of one ops run. When the pulumi CLI runs the provider, a few of them come from
@@ -58,6 +62,8 @@ type Options struct {
 	Pinned []remote.Host
 	// Hosts holds all machines of the current stack file, including containers.
 	Hosts []remote.Host
+	// Network holds the connections of the command, which outlive the provider. If it is nil, the provider has its own.
+	Network *network.Network
 	// TimeoutFactor multiplies the timeouts for requests to machines and brokers. Zero means 1.
 	TimeoutFactor float64
 	// KeepData preserves data even if deleteData was applied.
@@ -77,9 +83,18 @@ type Options struct {
 	Rotate map[string]string
 }
 
-// dialer returns a dialer that fails fast for containers that are known not to be running.
-func (e *Env) dialer() remote.Dialer {
-	return remote.WithContainerCheck(cmp.Or[remote.Dialer](e.Direct, &net.Dialer{}), e.containers.state)
+// connect gives the provider its connections to the machines.
+func (e *Env) connect() {
+	if e.Network == nil {
+		e.Network = network.New()
+		e.ownsNetwork = true
+	}
+	dialer := remote.WithContainerCheck(&net.Dialer{}, e.containers.state)
+	e.Fleet = &fleet.Fleet{
+		Pool:       e.Network.Machines(remote.WithDialer(dialer), remote.WithPinned(e.Pinned)),
+		Holder:     runlog.Begin{}.WithCurrentProcess().Holder(),
+		SkipTrials: e.SkipTrials,
+	}
 }
 
 // root returns the project directory, or "" if there is no project initialized by ops.
@@ -92,7 +107,9 @@ func (e *Env) root() string {
 
 // clients returns the source of the clusters' admin clients.
 func (e *Env) clients() adminpool.Clients {
-	return adminpool.Clients{Fleet: e.Fleet, Direct: e.dialer(), Cache: &e.admins}
+	n := cmp.Or(e.Network, new(network.Network))
+	direct := remote.WithContainerCheck(cmp.Or(e.Direct, n.Direct()), e.containers.state)
+	return adminpool.Clients{Fleet: e.Fleet, Direct: direct, Network: n, Cache: &e.admins}
 }
 
 // machines returns the machines in Hosts, without connecting to them.
@@ -103,9 +120,13 @@ func (e *Env) machines() (all []remote.Runner) {
 	return all
 }
 
-// Close closes the connections to brokers and machines, and the run logs.
+// Close closes the clients, the run logs and, unless it belongs to the command, the network.
 func (e *Env) Close() error {
-	return errors.Join(e.client.close(), e.admins.Close(), e.Fleet.Pool.Close(), e.Runs.Close())
+	err := errors.Join(e.client.close(), e.admins.Close(), e.Runs.Close())
+	if e.ownsNetwork {
+		err = errors.Join(err, e.Network.Close())
+	}
+	return err
 }
 
 // Runs records the provider's activity.

@@ -34,15 +34,12 @@ import (
 	stackprogram "weir/infra/internal/program"
 	"weir/infra/provider/internal/adapter"
 	"weir/infra/provider/internal/update"
-	"weir/provision/fleet"
 	"weir/provision/kafka/procedure/reassign"
 	"weir/provision/machine/journal"
 	"weir/provision/message/hint"
 	"weir/provision/release"
-	"weir/provision/remote"
 	"weir/provision/remote/timeout"
 	"weir/provision/workstation/consent"
-	"weir/provision/workstation/runlog"
 )
 
 // Name is the name of the provider and the Pulumi package of its resources.
@@ -104,7 +101,7 @@ func inferred(env *Env) (p.Provider, error) {
 //go:embed schema.json
 var schema []byte
 
-// open creates a provider and its connection pool.
+// open creates a provider and its environment.
 func open(o Options, driver Driver, cli CLI) (p.Provider, *Env, error) {
 	dir, err := release.DefaultDir()
 	if err != nil {
@@ -114,11 +111,13 @@ func open(o Options, driver Driver, cli CLI) (p.Provider, *Env, error) {
 		o.Project, _ = findProjectDir() // without a project, only built-in releases and archives can be installed
 	}
 	env := &Env{Store: &release.Store{Dir: dir, Sources: release.DefaultSources()}, Runs: newRuns(o), Driver: driver, CLI: cli, Options: o}
-	env.Fleet = &fleet.Fleet{Pool: remote.NewPool(remote.WithDialer(env.dialer()), remote.WithPinned(o.Pinned)), Holder: runlog.Begin{}.WithCurrentProcess().Holder()}
-	env.Fleet.SkipTrials = o.SkipTrials
+	env.connect()
 	env.Runs.Machines, env.Runs.Commit = env.Fleet.Pool, sync.OnceValue(func() string { return journal.Commit(o.Project) })
 	provider, err := New(env)
-	return adapter.WithTimeoutFactor(provider, max(o.TimeoutFactor, 1)), env, err
+	provider = adapter.WithContext(provider, func(ctx context.Context) context.Context {
+		return timeout.With(env.Network.WithDistance(ctx), max(o.TimeoutFactor, 1))
+	})
+	return provider, env, err
 }
 
 // Run serves the provider to the engine that started this process, until the engine stops it or exits.

@@ -23,10 +23,13 @@ import (
 	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/client/adminpool"
 	"weir/provision/message/hint"
+	"weir/provision/network"
 )
 
 // Verifier runs the checks of ops verify until they pass or the cluster has had time to settle. It returns their report for display.
-type Verifier func(ctx context.Context, c inventory.Cluster, logins map[string]adminapi.Login, status func(string)) (report string, healthy bool, err error)
+type Verifier func(
+	ctx context.Context, n *network.Network, c inventory.Cluster, logins map[string]adminapi.Login, status func(string),
+) (report string, healthy bool, err error)
 
 // Verification is the phase that ends an update with the checks of ops verify, if the update has changed the cluster or the last
 // checks failed.
@@ -102,7 +105,7 @@ func (v Verification) run(ctx context.Context, a VerificationArgs, last Verifica
 func (v Verification) review(ctx context.Context, applied, declared string) {
 	var was, now inventory.Cluster
 	if json.Unmarshal([]byte(applied), &was) == nil && json.Unmarshal([]byte(declared), &now) == nil && len(was.Backups) > 0 {
-		recorder.WarnUnderCLI(ctx, v.env.CLI.Review(ctx, was, now)...)
+		recorder.WarnUnderCLI(ctx, v.env.CLI.Review(ctx, v.env.Network, was, now)...)
 	}
 }
 
@@ -118,7 +121,8 @@ func (v Verification) check(ctx context.Context, c inventory.Cluster) error {
 		}
 	}
 	recorder.Status(ctx, "running the checks")
-	report, healthy, err := v.env.CLI.Verify(ctx, c, logins, func(text string) { recorder.Status(ctx, text) })
+	note := func(text string) { recorder.Status(ctx, text) }
+	report, healthy, err := v.env.CLI.Verify(ctx, v.env.Network, c, logins, note)
 	if err == nil && !healthy {
 		err = errors.New("the changes were applied, but the cluster failed its checks:\n" + report)
 	}

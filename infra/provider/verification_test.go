@@ -16,6 +16,7 @@ import (
 	"weir/infra/provider/internal/update"
 	"weir/provision/inventory"
 	"weir/provision/kafka/client/adminapi"
+	"weir/provision/network"
 )
 
 func TestVerification(t *testing.T) {
@@ -48,7 +49,9 @@ func TestVerification(t *testing.T) {
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			v := Verification{registered(t, &Env{Driver: PulumiCLI, CLI: CLI{Verify: func(context.Context, inventory.Cluster, map[string]adminapi.Login, func(string)) (string, bool, error) {
+			v := Verification{registered(t, &Env{Driver: PulumiCLI, CLI: CLI{Verify: func(
+				context.Context, *network.Network, inventory.Cluster, map[string]adminapi.Login, func(string),
+			) (string, bool, error) {
 				return "report", c.healthy, nil
 			}}})}
 			c.prepare(v.env)

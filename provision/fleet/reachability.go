@@ -55,7 +55,7 @@ func (f *Fleet) ping(ctx context.Context, h remote.Host) error {
 	if err := f.Pool.Connect(ctx, h); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, timeout.Scaled(ctx, pingTimeout))
+	ctx, cancel := timeout.Within(ctx, pingTimeout)
 	defer cancel()
 	_, err := f.Pool.On(h).Run(ctx, remote.Script{Step: "check the connection", Text: "true\n"})
 	return errors.Join(err, ctx.Err())

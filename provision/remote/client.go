@@ -203,6 +203,7 @@ type options struct {
 	networks  Networks
 	connect   time.Duration
 	handshake time.Duration
+	redial    time.Duration
 	interval  time.Duration
 	lost      time.Duration
 	// systemKnownHosts are the system-wide known_hosts files.
@@ -214,6 +215,15 @@ type options struct {
 	warned sync.Map
 	// jump connects to a jump host. The caller calls release when it no longer needs the connection.
 	jump func(ctx context.Context, h Host) (via Dialer, release func(), err error)
+}
+
+// Options combines several options into one.
+func Options(all ...Option) Option {
+	return func(o *options) {
+		for _, one := range all {
+			one(o)
+		}
+	}
 }
 
 // WithLogger sets the logger for warnings. The default is slog.Default.
@@ -230,6 +240,9 @@ func WithNetworks(n Networks) Option { return func(o *options) { o.networks = n 
 func WithTimeouts(connect, handshake time.Duration) Option {
 	return func(o *options) { o.connect, o.handshake = connect, handshake }
 }
+
+// WithRedialTimeout sets how long a Pool retries a machine that it has reached before (default 15 s).
+func WithRedialTimeout(limit time.Duration) Option { return func(o *options) { o.redial = limit } }
 
 // WithKeepalive sets the interval between keepalive requests (default 5 s) and how long a machine may be
 // unresponsive before the connection is closed (default 30 s). A dead peer is detected within interval + lost.
@@ -250,6 +263,7 @@ func newOptions(opts []Option) *options {
 		networks:  net.InterfaceAddrs,
 		connect:   connectTimeout,
 		handshake: handshakeTimeout,
+		redial:    redialTimeout,
 		interval:  keepaliveInterval,
 		lost:      keepaliveLost,
 		// the default of GlobalKnownHostsFile in ssh_config(5)

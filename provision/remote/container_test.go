@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"weir/provision/remote"
 )
@@ -88,7 +89,10 @@ func TestPresent_FailsFastForMissingContainer(t *testing.T) {
 				t.Errorf("%q: got %v, want it said, and %q", state, err, advice)
 			}
 		}
-		_, err := remote.Via(remote.Direct(d, own, h), &others).DialContext(t.Context(), "tcp", "172.30.77.11:9092")
+		var err error
+		synctest.Test(t, func(t *testing.T) { // the direct attempt must not lose its head start on a busy host
+			_, err = remote.Via(remote.Direct(d, own, h), &others).DialContext(t.Context(), "tcp", "172.30.77.11:9092")
+		})
 		if dials := len(there) + len(others); err == nil || (dials > 0) != (state == "") {
 			t.Errorf("%q: %d dials, %v", state, dials, err)
 		}

@@ -87,6 +87,7 @@ func handshake(ctx context.Context, h Host, o *options, conn net.Conn, l *login)
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
 	defer stop()
 	noticed := &noticeConn{Conn: conn}
+	l.stopwatch = newStopwatch(ctx, h)
 	sshConn, channels, requests, err := ssh.NewClientConn(noticed, h.hostport(), l.config())
 	if err != nil && noticed.dropped() {
 		return nil, unreachable(ctx, ErrDropped)
@@ -105,9 +106,10 @@ func handshake(ctx context.Context, h Host, o *options, conn net.Conn, l *login)
 // login tracks the progress of one handshake, so that a failure can be classified without parsing the library's
 // error messages.
 type login struct {
-	host   Host
-	verify verifier
-	creds  *credentials
+	host      Host
+	verify    verifier
+	creds     *credentials
+	stopwatch *stopwatch
 
 	// mu guards the fields below. The library may still invoke callbacks after the handshake has failed.
 	mu             sync.Mutex
@@ -127,6 +129,7 @@ func (l *login) config() *ssh.ClientConfig {
 }
 
 func (l *login) checkKey(address string, remote net.Addr, key ssh.PublicKey) error {
+	l.stopwatch.hostKeyReceived()
 	err := l.verify.callback(address, remote, key)
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -136,6 +139,7 @@ func (l *login) checkKey(address string, remote net.Addr, key ssh.PublicKey) err
 
 // next records the authentication progress. It returns nil so that the library picks the next method from Auth.
 func (l *login) next(state *ssh.ClientAuthContext) (ssh.AuthMethod, error) {
+	l.stopwatch.methodsReceived()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.authenticating = true

@@ -111,6 +111,9 @@ func (h Host) hint(err error) string {
 		return "wait and try again; after several failed logins, sshd blocks an address for up to 10 minutes (PerSourcePenalties; docs/ssh.md#sshd-requirements)"
 	case errors.As(err, &unreachable) && h.ProxyAlias != "":
 		return "check that the ProxyCommand works and the machine is up: " + h.SSHCommand("")
+	case errors.As(err, &unreachable) && Refused(err):
+		return "if SSH worked a moment ago, wait 30 s for a rate limit such as ufw limit; " +
+			"otherwise, check that the machine is up and sshd is listening: " + h.SSHCommand("")
 	case errors.As(err, &unreachable):
 		return "check that the machine is up and sshd is listening: " + h.SSHCommand("")
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"golang.org/x/crypto/ssh"
@@ -158,7 +159,7 @@ func TestVia(t *testing.T) {
 	}
 	t.Run("dials directly if possible", func(t *testing.T) {
 		direct, through := &recorder{open: true}, &recorder{open: true}
-		dial(t, remote.Via(direct, through))
+		synctest.Test(t, func(t *testing.T) { dial(t, remote.Via(direct, through)) })
 		if direct.calls.Load() != 1 || through.calls.Load() != 0 {
 			t.Errorf("asked %d and %d times, want 1 and 0", direct.calls.Load(), through.calls.Load())
 		}

@@ -115,6 +115,9 @@ func Reason(err error) string {
 			return
 		}
 		text := rootText(root)
+		if refusedLogin(root) && isRouteError(err) {
+			text = "SSH " + text // the target itself may well accept connections
+		}
 		if _, late := root.(*timeout.Error); late && ForwardingDenied(err) { // a firewall is more likely than a slow host
 			text = "no direct route"
 		}
@@ -127,6 +130,16 @@ func Reason(err error) string {
 		found = slices.DeleteFunc(found, func(text string) bool { return text == cancelled })
 	}
 	return strings.Join(found, ", ")
+}
+
+func refusedLogin(root error) bool {
+	_, login := root.(*UnreachableError)
+	return login && Refused(root)
+}
+
+func isRouteError(err error) bool {
+	_, is := errors.AsType[*NoRouteError](err)
+	return is
 }
 
 // timeoutOf returns the timeout that a root cause stands for, also if it is an SSH connection's.
@@ -193,5 +206,5 @@ type NoRouteError struct {
 	Err error
 }
 
-func (e *NoRouteError) Error() string { return "cannot reach " + e.Address + ": " + Reason(e.Err) }
+func (e *NoRouteError) Error() string { return "cannot reach " + e.Address + ": " + Reason(e) }
 func (e *NoRouteError) Unwrap() error { return e.Err }

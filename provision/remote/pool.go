@@ -3,11 +3,11 @@ package remote
 import (
 	"context"
 	"errors"
+	"io"
 	"net"
 	"sync"
+	"syscall"
 	"time"
-
-	"github.com/cenkalti/backoff/v5"
 
 	"weir/provision/remote/timeout"
 )
@@ -19,16 +19,19 @@ const (
 	// redialTimeout limits retries for a machine that has been reached before, where sshd or the network is
 	// probably restarting.
 	redialTimeout = 15 * time.Second
-	// minRedialWait and maxRedialWait bound the backoff between attempts.
-	minRedialWait = 100 * time.Millisecond
-	maxRedialWait = 2 * time.Second
 )
 
 // Pool keeps one connection per distinct Host, including jump hosts, and redials broken connections. It is safe
 // for concurrent use.
 type Pool struct {
 	opts *options
+	*connections
+	// borrowed is true for the result of With, which does not own the connections.
+	borrowed bool
+}
 
+// connections holds the state that a Pool shares with the results of [Pool.With].
+type connections struct {
 	mu     sync.Mutex
 	closed bool
 	hosts  map[HostDigest]*pooled
@@ -37,20 +40,37 @@ type Pool struct {
 type pooled struct {
 	client  *Client // most recent connection; may be broken
 	dialing *dialing
+	// failure is the transient error of the last attempt. The next attempt starts no earlier than retryAt.
+	failure error
+	retryAt time.Time
+	// rejections counts the consecutive attempts that reached the machine and failed.
+	rejections int
 }
 
-// dialing is an in-flight dial that is shared by all callers waiting for the same machine.
+// dialing is one connection attempt, which all callers that wait for the same machine share.
 type dialing struct {
-	done    chan struct{}
-	cancel  context.CancelFunc
-	waiting int
-	client  *Client
-	err     error
+	done   chan struct{}
+	cancel context.CancelFunc
+	opts   *options
+	client *Client
+	err    error
 }
 
 // NewPool returns an empty pool that dials with opts. The caller must close it.
 func NewPool(opts ...Option) *Pool {
-	p := &Pool{opts: newOptions(opts), hosts: make(map[HostDigest]*pooled)}
+	return newPool(&connections{hosts: make(map[HostDigest]*pooled)}, opts)
+}
+
+// With returns a pool that shares the connections of p, and opens new ones with opts instead of the options of p.
+// Closing it has no effect.
+func (p *Pool) With(opts ...Option) *Pool {
+	other := newPool(p.connections, opts)
+	other.borrowed = true
+	return other
+}
+
+func newPool(shared *connections, opts []Option) *Pool {
+	p := &Pool{opts: newOptions(opts), connections: shared}
 	p.opts.jump = func(ctx context.Context, h Host) (Dialer, func(), error) {
 		c, err := p.Get(ctx, h)
 		return c, func() {}, err
@@ -58,8 +78,8 @@ func NewPool(opts ...Option) *Pool {
 	return p
 }
 
-// Get returns the open connection to a machine, dialing if necessary. Concurrent callers share one dial, which
-// is canceled only when all of them have given up.
+// Get returns the open connection to a machine, dialing if necessary. Concurrent callers share one attempt. The
+// attempt continues when they give up, because a rate limit counts it anyway, and a later caller can use it.
 //
 // Refused, reset and timed-out connections are retried with backoff, for 3 s if the machine has never been
 // reached and for 15 s otherwise. Host key mismatches, authentication failures, unknown DNS names and missing
@@ -70,17 +90,42 @@ func (p *Pool) Get(ctx context.Context, h Host) (*Client, error) {
 	if err != nil {
 		return nil, h.connectError(err)
 	}
-	client, d, err := p.join(ctx, key, h)
-	if client != nil || err != nil {
-		return client, err
+	started := time.Now()
+	for {
+		entry, err := p.join(ctx, key, h)
+		switch {
+		case err != nil:
+			return nil, err
+		case entry.connected():
+			return entry.client, nil
+		case entry.dialing == nil:
+			if entry.retryAt.Sub(started) > p.retryLimit(ctx, entry) {
+				return nil, entry.failure
+			}
+			if err := timeout.Pause(ctx, time.Until(entry.retryAt)); err != nil {
+				return nil, h.connectError(err)
+			}
+			continue
+		}
+		d := entry.dialing
+		select {
+		case <-d.done:
+		case <-ctx.Done():
+			return nil, h.connectError(context.Cause(ctx))
+		}
+		expired := time.Since(started) > p.retryLimit(ctx, entry)
+		cutShort := d.opts.handshake < p.opts.handshake // another caller's attempt had less time than ours would
+		if !isTransient(d.err) || (expired && !cutShort) {
+			return d.client, d.err
+		}
 	}
-	select {
-	case <-d.done:
-		return d.client, d.err
-	case <-ctx.Done():
-		p.leave(key, d)
-		return nil, h.connectError(context.Cause(ctx))
+}
+
+func (p *Pool) retryLimit(ctx context.Context, entry pooled) time.Duration {
+	if entry.client != nil {
+		return timeout.Scaled(ctx, p.opts.redial)
 	}
+	return timeout.Scaled(ctx, firstDialTimeout)
 }
 
 // On returns a handle that dials the machine on first use and redials after the connection breaks. A script
@@ -96,6 +141,9 @@ func (p *Pool) Connect(ctx context.Context, h Host) error {
 
 // Close closes all connections. Later calls to Get fail with ErrClosed.
 func (p *Pool) Close() error {
+	if p.borrowed {
+		return nil
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.closed = true
@@ -110,85 +158,72 @@ func (p *Pool) Close() error {
 	return nil
 }
 
-// join returns either an open connection or an in-flight dial to wait for.
-func (p *Pool) join(ctx context.Context, key HostDigest, h Host) (*Client, *dialing, error) {
+func (e pooled) connected() bool { return e.client != nil && e.client.Err() == nil }
+
+// join starts an attempt if the machine needs one and its backoff has ended. It returns a copy of the machine's entry.
+func (p *Pool) join(ctx context.Context, key HostDigest, h Host) (pooled, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.closed {
-		return nil, nil, h.connectError(ErrClosed)
+		return pooled{}, h.connectError(ErrClosed)
 	}
 	entry := p.hosts[key]
 	if entry == nil {
 		entry = new(pooled)
 		p.hosts[key] = entry
 	}
-	if entry.client != nil && entry.client.Err() == nil {
-		return entry.client, nil, nil
+	if entry.connected() || entry.dialing != nil || time.Now().Before(entry.retryAt) {
+		return *entry, nil
 	}
-	if entry.dialing == nil {
-		// Detach from ctx so that the first caller's timeout does not cancel the dial for the others.
-		shared, cancel := context.WithCancel(context.WithoutCancel(ctx))
-		entry.dialing = &dialing{done: make(chan struct{}), cancel: cancel}
-		go p.dial(shared, entry, entry.dialing, h)
+	if ctx.Err() != nil {
+		return pooled{}, h.connectError(context.Cause(ctx))
 	}
-	entry.dialing.waiting++
-	return nil, entry.dialing, nil
-}
-
-// leave removes a waiter from d and cancels the dial if it was the last one. The next caller starts a new dial.
-func (p *Pool) leave(key HostDigest, d *dialing) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if d.waiting--; d.waiting > 0 {
-		return
-	}
-	d.cancel()
-	if entry := p.hosts[key]; entry.dialing == d {
-		entry.dialing = nil
-	}
+	shared, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	entry.dialing = &dialing{done: make(chan struct{}), cancel: cancel, opts: p.opts}
+	go p.dial(shared, entry, entry.dialing, h)
+	return *entry, nil
 }
 
 func (p *Pool) dial(ctx context.Context, entry *pooled, d *dialing, h Host) {
-	limit := firstDialTimeout
-	if entry.client != nil {
-		limit = redialTimeout
-	}
-	client, err := dialWithRetry(ctx, h, p.opts, limit)
+	defer d.cancel()
+	defer close(d.done)
+	started := time.Now()
+	d.client, d.err = dial(ctx, h, p.opts)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	defer d.cancel()
-	wanted := !p.closed && entry.dialing == d
+	entry.dialing = nil
 	switch {
-	case err == nil && wanted:
-		entry.client = client
-	case err == nil:
-		_ = client.Close()
-		fallthrough
 	case p.closed:
-		client, err = nil, h.connectError(ErrClosed)
+		if d.err == nil {
+			_ = d.client.Close()
+		}
+		d.client = nil
+		d.err = h.connectError(ErrClosed)
+	case d.err == nil:
+		*entry = pooled{client: d.client}
+	case isTransient(d.err):
+		entry.failure = d.err
+		entry.retryAt = started.Add(entry.backoff(d.err))
 	}
-	if entry.dialing == d {
-		entry.dialing = nil
-	}
-	d.client, d.err = client, err
-	close(d.done)
 }
 
-func dialWithRetry(ctx context.Context, h Host, o *options, limit time.Duration) (*Client, error) {
-	waits := backoff.NewExponentialBackOff()
-	waits.InitialInterval, waits.MaxInterval = minRedialWait, maxRedialWait
-	var last error
-	client, err := backoff.Retry(ctx, func() (*Client, error) {
-		client, err := dial(ctx, h, o)
-		if last = err; err != nil && !isTransient(err) {
-			return nil, backoff.Permanent(err)
-		}
-		return client, err
-	}, backoff.WithBackOff(waits), backoff.WithMaxElapsedTime(timeout.Scaled(ctx, limit)))
-	if err != nil && last != nil {
-		err = last // prefer the last dial error to the retry loop's error
+const (
+	// minRedialWait is the interval between the first two attempts.
+	minRedialWait = 250 * time.Millisecond
+	// maxRedialWait keeps the attempts below the limit of `ufw limit ssh`, which rejects the sixth connection in
+	// 30 s. It also counts rejected connections, so faster retries would never end the block.
+	maxRedialWait = 7500 * time.Millisecond
+)
+
+// backoff counts a failed attempt, and returns the interval before the next one: 0.25, 1, 2.25, 4, 6.25, and then
+// 7.5 s. The interval does not grow while the machine is down, because no rate limit sees those attempts.
+func (e *pooled) backoff(err error) time.Duration {
+	if timedOut(err) || errors.Is(err, syscall.EHOSTUNREACH) || errors.Is(err, syscall.ENETUNREACH) {
+		e.rejections = 0
+		return minRedialWait
 	}
-	return client, err
+	e.rejections++
+	return min(time.Duration(e.rejections*e.rejections)*minRedialWait, maxRedialWait)
 }
 
 // isTransient reports whether a dial failure is worth retrying.
@@ -209,18 +244,39 @@ func (l *Lazy) Machine() string { return l.host.label() }
 
 // Run calls Client.Run on the pooled connection.
 func (l *Lazy) Run(ctx context.Context, s Script) (Result, error) {
-	c, err := l.pool.Get(ctx, l.host)
-	if err != nil {
-		return Result{}, err
-	}
-	return c.Run(ctx, s)
+	return withClient(ctx, l, func(c *Client) (Result, error) { return c.Run(ctx, s) })
 }
 
 // DialContext calls Client.DialContext on the pooled connection.
 func (l *Lazy) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
+	return withClient(ctx, l, func(c *Client) (net.Conn, error) { return c.DialContext(ctx, network, address) })
+}
+
+// withClient calls use with the machine's connection. If the machine resets that connection before use has started
+// anything, withClient repeats the call on a new one. A rebooted machine does so at the first packet.
+func withClient[T any](ctx context.Context, l *Lazy, use func(*Client) (T, error)) (T, error) {
+	var none T
 	c, err := l.pool.Get(ctx, l.host)
 	if err != nil {
-		return nil, err
+		return none, err
 	}
-	return c.DialContext(ctx, network, address)
+	result, err := use(c)
+	if !resetBeforeStart(err) {
+		return result, err
+	}
+	if c, err = l.pool.Get(ctx, l.host); err != nil {
+		return none, err
+	}
+	return use(c)
+}
+
+// resetBeforeStart is false for a connection that ended by a keepalive timeout, because a frozen machine would only
+// cause a second wait.
+func resetBeforeStart(err error) bool {
+	notStarted, ok := errors.AsType[*ConnectError](err)
+	if !ok {
+		return false
+	}
+	lost, ok := errors.AsType[*LostError](notStarted.Err)
+	return ok && (errors.Is(lost, io.EOF) || errors.Is(lost, syscall.ECONNRESET))
 }

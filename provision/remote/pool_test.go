@@ -5,8 +5,12 @@ import (
 	"errors"
 	"net"
 	"strconv"
+	"strings"
 	"sync"
+	"sync/atomic"
+	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"weir/provision/remote"
@@ -152,4 +156,93 @@ func (f *failing) DialContext(ctx context.Context, network, address string) (net
 		return nil, f.err
 	}
 	return new(net.Dialer).DialContext(ctx, network, address)
+}
+
+func TestPool_WithSharesConnections(t *testing.T) {
+	server := remotetest.Start(t, remotetest.Config{})
+	pool := newPool(t)
+	for range 3 {
+		borrowed := pool.With(remote.WithTimeouts(time.Minute, time.Minute))
+		mustRun(t, borrowed.On(server.Host()))
+		_ = borrowed.Close()
+	}
+	if got := server.Dialled(); got != 1 {
+		t.Errorf("got %d logins, want 1", got)
+	}
+}
+
+func TestPool_KeepsLoginThatCallerAbandoned(t *testing.T) {
+	server := remotetest.Start(t, remotetest.Config{})
+	pool := newPool(t)
+	resume := server.Pause()
+	ctx, giveUp := context.WithCancel(t.Context())
+	abandoned := make(chan error)
+	go func() { abandoned <- pool.Connect(ctx, server.Host()) }()
+	eventually(t, "the first caller dials", func() bool { return server.Dialled() == 1 })
+	giveUp()
+	<-abandoned
+	resume()
+	mustRun(t, pool.On(server.Host()))
+	if got := server.Dialled(); got != 1 {
+		t.Errorf("got %d logins, want 1", got)
+	}
+}
+
+// rebooting is a dialer whose earlier connections look open, but are reset at their next write.
+type rebooting struct{ boots atomic.Int32 }
+
+func (r *rebooting) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
+	conn, err := new(net.Dialer).DialContext(ctx, network, address)
+	if err != nil {
+		return nil, err
+	}
+	return &forgotten{Conn: conn, machine: r, boot: r.boots.Load()}, nil
+}
+
+type forgotten struct {
+	net.Conn
+	machine *rebooting
+	boot    int32
+}
+
+func (c *forgotten) Write(p []byte) (int, error) {
+	if c.machine.boots.Load() == c.boot {
+		return c.Conn.Write(p)
+	}
+	return len(p), c.Conn.(*net.TCPConn).CloseRead()
+}
+
+func TestPool_RunsScriptAfterUnnoticedReboot(t *testing.T) {
+	server := remotetest.Start(t, remotetest.Config{})
+	machine := new(rebooting)
+	runner := newPool(t, remote.WithDialer(machine)).On(server.Host())
+	mustRun(t, runner)
+	machine.boots.Add(1)
+	mustRun(t, runner)
+	if got := server.Dialled(); got != 2 {
+		t.Errorf("got %d logins, want 2", got)
+	}
+}
+
+func TestPool_StaysBelowRateLimit(t *testing.T) {
+	h := remotetest.Start(t, remotetest.Config{}).Host()
+	synctest.Test(t, func(t *testing.T) {
+		refusing := &distant{err: &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}}
+		pool := newPool(t, remote.WithDialer(refusing))
+		err := pool.Connect(t.Context(), h)
+		if got := refusing.calls.Load(); got != 3 || !strings.Contains(err.Error(), "rate limit") {
+			t.Errorf("got %v after %d attempts, want a hint at rate limits after 3", err, got)
+		}
+		poll := func(duration time.Duration) (attempts int32) {
+			before := refusing.calls.Load()
+			for end := time.Now().Add(duration); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
+				_ = pool.Connect(t.Context(), h)
+			}
+			return refusing.calls.Load() - before
+		}
+		poll(15 * time.Second)
+		if got := poll(30 * time.Second); got < 3 || got > 5 {
+			t.Errorf("got %d attempts in 30 s, want 3 to 5", got)
+		}
+	})
 }

@@ -20,8 +20,8 @@ import (
 // running. In the last case the outcome of the script is unknown.
 //
 // When ctx ends, Run sends SIGTERM to the script's process group, followed by SIGKILL 5 s later. It returns the
-// wrapped context error within 2 s, even if the machine is unresponsive. A script that could not be signaled
-// exits on its next read or write, because its pipes are closed.
+// wrapped context error within a scaled 2 s, even if the machine is unresponsive. A script that could not be
+// signaled exits on its next read or write, because its pipes are closed.
 //
 // If reading s.Stdin fails, the script sees an early EOF and Run returns the read error. The script cannot
 // distinguish that from complete input, so the data must include its own length or digest. Stdin is streamed,
@@ -30,14 +30,14 @@ func (c *Client) Run(ctx context.Context, s Script) (Result, error) {
 	if strings.ContainsRune(s.Text, 0) {
 		return Result{}, c.commandError(s.Step, "", errors.New("script contains a NUL byte"))
 	}
-	how, err := c.asUser(ctx, s.Root)
-	var failed *CommandError
-	switch {
-	case errors.As(err, &failed): // the sudo probe failed; attribute that to this step
-		return Result{}, c.commandError(s.Step, failed.Command, failed.Err)
-	case err != nil:
-		return Result{}, c.notStarted(s.Step, err)
+	if s.Root && c.host.user() != defaultUser {
+		return c.runWithSudo(ctx, s)
 	}
+	return c.run(ctx, become{}, s)
+}
+
+// run runs a script as the user that how describes.
+func (c *Client) run(ctx context.Context, how become, s Script) (Result, error) {
 	limit := s.Limit
 	if limit == 0 {
 		limit = DefaultLimit

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/crypto/ssh"
+
+	"weir/provision/remote/timeout"
 )
 
 // inputGrace is how long to wait for a pending read of a script's input after the script has exited. Readers
@@ -57,7 +59,7 @@ func (s *session) start(ctx context.Context) error {
 		return nil
 	case <-ctx.Done():
 		go func() { s.client.discard((<-result).session, true) }()
-		s.client.stop(s.task)
+		s.client.stop(ctx, s.task)
 		return s.client.commandError(s.task.step, s.task.shown, stopped(ctx))
 	}
 }
@@ -96,7 +98,7 @@ func (s *session) wait(ctx context.Context) error {
 	case <-ctx.Done():
 		// Close in the background, because Close can block if the machine hangs.
 		go s.client.discard(s.ssh, true)
-		s.client.stop(s.task)
+		s.client.stop(ctx, s.task)
 		return stopped(ctx)
 	}
 }
@@ -212,11 +214,11 @@ func stopper(tag string) string {
 
 // stop terminates a task on the machine. It gives up after stopTimeout so that an unreachable machine does not
 // block the caller. Stops are serialized so that canceling many scripts does not exceed sshd's session limit.
-func (c *Client) stop(t task) {
+func (c *Client) stop(ctx context.Context, t task) {
 	if t.tag == "" {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
+	ctx, cancel := timeout.Limit(context.WithoutCancel(ctx), stopTimeout)
 	defer cancel()
 	select {
 	case c.stopping <- struct{}{}:

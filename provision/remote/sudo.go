@@ -37,12 +37,41 @@ func newSudoState() sudoState {
 	return s
 }
 
-// asUser returns how to run a command as the SSH user or as root. sudo is probed once per connection,
-// separately from any script, so that its output cannot be confused with a script's.
-func (c *Client) asUser(ctx context.Context, root bool) (become, error) {
-	if !root || c.host.user() == defaultUser {
-		return become{}, nil
+// runWithSudo runs a script as root. Without a password, there is only one way to call sudo, so the probe is needed
+// only to explain a failure. That saves three round trips at the start of each command.
+func (c *Client) runWithSudo(ctx context.Context, s Script) (Result, error) {
+	if c.host.SudoPassword != "" {
+		how, err := c.asRoot(ctx)
+		if err != nil {
+			return Result{}, c.sudoFailed(s.Step, err)
+		}
+		return c.run(ctx, how, s)
 	}
+	result, err := c.run(ctx, withoutPassword(), s)
+	if failed, ok := errors.AsType[*CommandError](err); !ok || failed.ExitCode < 0 {
+		return result, err
+	}
+	_, probeErr := c.asRoot(ctx)
+	if _, refused := errors.AsType[*SudoError](probeErr); refused {
+		return Result{}, c.sudoFailed(s.Step, probeErr)
+	}
+	return result, err
+}
+
+// sudoFailed attributes the error of a probe to the step that needed it.
+func (c *Client) sudoFailed(step string, err error) error {
+	if failed, ok := errors.AsType[*CommandError](err); ok {
+		return c.commandError(step, failed.Command, failed.Err)
+	}
+	return c.notStarted(step, err)
+}
+
+// withoutPassword ignores cached credentials, so that a script cannot depend on the user's other sessions.
+func withoutPassword() become { return become{prefix: []string{"sudo", "-n", "-k", "--"}} }
+
+// asRoot returns how to run a command as root. sudo is probed once per connection, separately from any script, so
+// that its output cannot be confused with a script's.
+func (c *Client) asRoot(ctx context.Context) (become, error) {
 	select {
 	case <-c.sudo.turn:
 		defer func() { c.sudo.turn <- struct{}{} }()
@@ -62,7 +91,7 @@ func (c *Client) asUser(ctx context.Context, root bool) (become, error) {
 func (c *Client) probeSudo(ctx context.Context) (become, error) {
 	stderr, err := c.probe(ctx, probeFree, "")
 	if err == nil {
-		return become{prefix: []string{"sudo", "-n", "--"}}, nil
+		return withoutPassword(), nil
 	}
 	var failed *CommandError
 	if !errors.As(err, &failed) || failed.ExitCode < 0 {

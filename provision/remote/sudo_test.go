@@ -176,3 +176,13 @@ func withoutSudo(t *testing.T) string {
 	}
 	return dir
 }
+
+func TestRunAsRoot_NeedsNoProbeWithoutPassword(t *testing.T) {
+	server := remotetest.Start(t, remotetest.Config{User: "fams", Env: []string{sudoPath(t)}})
+	if _, err := remotetest.Dial(t, server).Run(t.Context(), remote.Script{Text: "true", Root: true}); err != nil {
+		t.Fatal(err)
+	}
+	if got := server.Commands(); len(got) != 1 {
+		t.Errorf("got the commands %q, want only the script", got)
+	}
+}

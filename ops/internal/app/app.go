@@ -16,6 +16,7 @@ import (
 	"weir/ops/internal/subnet"
 	"weir/ops/internal/ui"
 	"weir/ops/internal/ui/table"
+	"weir/provision/network"
 	"weir/provision/workstation/programs"
 	"weir/provision/workstation/runlog"
 	"weir/provision/workstation/secretref"
@@ -40,10 +41,10 @@ type App struct {
 	TimeoutFactor string
 	// Args holds the command-line arguments after "ops".
 	Args []string
-	// Dir replaces [ProjectDir], Network the connections to the machines, and Operate the Pulumi engine. Only tests
-	// set them.
+	// Network holds the command's connections. If it is nil, each part of the command opens its own.
+	Network *network.Network
+	// Dir replaces [ProjectDir], and Operate the Pulumi engine. Only tests set them.
 	Dir     string
-	Network Network
 	Operate drive.Operate
 	// Routes returns the networks that the local host has routes to.
 	Routes func() (subnet.Routing, error)

@@ -62,7 +62,11 @@ func (a *App) Engine(p drive.Project) (*drive.Stack, error) {
 	}
 	s.Resolver, s.Operate = cmp.Or(a.Resolver, s.Resolver), a.Operate
 	slow, err := timeout.Parse(a.TimeoutFactor)
-	return s.With(func(o *drive.Options) { o.TimeoutFactor, o.Sampler = slow, traffic.Measure }), err
+	return s.With(func(o *drive.Options) {
+		o.TimeoutFactor = slow
+		o.Sampler = traffic.Measure
+		o.Network = a.Network
+	}), err
 }
 
 // asPlanned wraps program so that it fails if the stack file was edited between the plan and the update. The

@@ -12,6 +12,7 @@ import (
 	"weir/ops/internal/drive/state"
 	"weir/provision/remote"
 	"weir/provision/remote/parallel"
+	"weir/provision/remote/timeout"
 )
 
 // lostDialTimeout is short because a lost machine may never respond again.
@@ -25,8 +26,10 @@ func (a *App) ReturnedMachines(ctx context.Context, lost []state.Lost) []string 
 		if m.Connection.Jump != nil || m.Connection.ProxyAlias != "" {
 			return ""
 		}
-		dialer := cmp.Or[remote.Dialer](a.Network, &net.Dialer{Timeout: lostDialTimeout})
-		conn, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(m.Connection.Address, strconv.Itoa(cmp.Or(m.Connection.Port, remote.DefaultPort))))
+		ctx, cancel := timeout.Limit(ctx, lostDialTimeout)
+		defer cancel()
+		port := strconv.Itoa(cmp.Or(m.Connection.Port, remote.DefaultPort))
+		conn, err := a.Connections().Direct().DialContext(ctx, "tcp", net.JoinHostPort(m.Connection.Address, port))
 		if err != nil {
 			return ""
 		}

@@ -1,17 +1,15 @@
 package app
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"weir/ops/internal/exit"
 	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
 	"weir/provision/kafka/client/adminapi"
-	"weir/provision/remote"
+	"weir/provision/network"
 	"weir/provision/remote/timeout"
 )
 
@@ -24,26 +22,17 @@ const (
 	ChangeTimeout = 90 * time.Second
 )
 
-// Network reaches machines over SSH, and dials from this host.
-type Network interface {
-	remote.Machines
-	remote.Dialer
-}
-
-// Machines returns pool, unless a.Network replaces it.
-func (a *App) Machines(pool *remote.Pool) remote.Machines {
-	return cmp.Or[remote.Machines](a.Network, pool)
+// Connections returns the command's network.
+func (a *App) Connections() *network.Network {
+	if a.Network == nil {
+		return network.New()
+	}
+	return a.Network
 }
 
 // Connection returns the options for connecting to the cluster.
 func (a *App) Connection() opsconn.Options {
-	o := opsconn.Options{Via: a.Via, Container: a.containerState()}
-	if a.Network != nil {
-		o.Direct = a.Network
-		o.Connect = func(ctx context.Context, h remote.Host) (opsconn.Connection, error) {
-			return a.Network.On(h), a.Network.Connect(ctx, h)
-		}
-	}
+	o := opsconn.Options{Network: a.Network, Via: a.Via, Container: a.containerState()}
 	if a.Inventory == "" { // an inventory file contains no user passwords
 		o.Logins = a.logins
 	}
@@ -109,10 +98,6 @@ func prompt[T any](a *App, question string, put func(question string) (T, error)
 	}
 	return put(question)
 }
-
-// GuardTimeout limits the request for the cluster ID. It is short because the command itself reports
-// unreachable brokers.
-const GuardTimeout = 3 * time.Second
 
 // Session connects to the cluster. It fails if the brokers' cluster ID differs from the recorded one. The
 // caller must close the session.
@@ -189,59 +174,4 @@ func (a *App) UnverifiedSession(ctx context.Context) (*opsconn.Session, error) {
 		return nil, exit.Usage(err)
 	}
 	return s, nil
-}
-
-// Guard compares the cluster ID with the recorded one, and records it if none is stored yet. It succeeds if the
-// brokers are unreachable.
-func (a *App) Guard(ctx context.Context, s *opsconn.Session) error {
-	ctx, cancel := timeout.Limit(ctx, GuardTimeout)
-	defer cancel()
-	found, err := s.VerifyClusterID(ctx)
-	var wrong *opsconn.WrongClusterError
-	switch {
-	case errors.As(err, &wrong):
-		return fmt.Errorf("%w; %s", err, a.wrongClusterHint())
-	case err != nil || found == "" || s.Cluster.Kafka.ClusterID != "" || a.Inventory != "":
-		return nil
-	}
-	p, err := a.Project()
-	if err != nil {
-		return err
-	}
-	return p.KeepClusterID(a.Stack, found)
-}
-
-// wrongClusterHint returns advice for a cluster ID mismatch.
-func (a *App) wrongClusterHint() string {
-	if a.Inventory != "" {
-		return "no changes were made; if the cluster was recreated, export a new inventory with `ops stack inventory`"
-	}
-	return "no changes were made; if the cluster was recreated intentionally, record its new id with `ops up --stack " + a.Stack + "`"
-}
-
-// KeepClusterID records the cluster ID after ops up, which may have created a new cluster.
-func (a *App) KeepClusterID(ctx context.Context, cluster inventory.Cluster) error {
-	if cluster.Kafka == nil {
-		return nil
-	}
-	s, err := opsconn.Open(ctx, cluster, a.Connection())
-	if err != nil {
-		return err
-	}
-	defer s.Close()
-	ctx, cancel := timeout.Limit(ctx, GuardTimeout)
-	defer cancel()
-	found, err := s.VerifyClusterID(ctx)
-	p, projectErr := a.Project()
-	if err != nil || projectErr != nil || found == "" {
-		return nil // the verification step reports any problem
-	}
-	switch was := p.ClusterID(a.Stack); was {
-	case found:
-		return nil
-	case "":
-	default:
-		a.Console.Note(fmt.Sprintf("the cluster id changed from %[2]s to %[1]s, so this is a different cluster", found, was))
-	}
-	return p.KeepClusterID(a.Stack, found)
 }

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -37,8 +38,9 @@ const (
 // Local containers are skipped, because they have only one operator.
 func (a *App) shareRuns(ctx context.Context, logs runlog.Dir) {
 	lines := sync.OnceValue(func() []byte { return newestRuns(logs) })
-	a.onSharingMachines(ctx, func(ctx context.Context, s *opsconn.Session, machine string) {
-		_, _ = s.Run(ctx, machine, remote.Script{Step: "upload the run history", Root: true, Stdin: bytes.NewReader(lines()), Text: `set -e
+	err := a.onSharingMachines(ctx, func(ctx context.Context, s *opsconn.Session, machine string) error {
+		_, err := s.Run(ctx, machine, remote.Script{
+			Step: "upload the run history", Root: true, Stdin: bytes.NewReader(lines()), Text: `set -e
 umask 077
 mkdir -p /var/log/weir
 file=` + historyFile(logs, s.Cluster.Name) + `
@@ -47,8 +49,12 @@ flock -w 3 9
 touch "$file"
 sort -u - "$file" | tail -n 300 >"$file.new"
 mv "$file.new" "$file"
-`}) // best effort; the next run uploads it again
+`})
+		return err
 	})
+	if err != nil {
+		a.Console.Warn("other operators cannot see this run until your next one shares it: " + remote.Reason(err))
+	}
 }
 
 // historyFile returns the quoted path on the machines that holds the summaries of a directory's logs.
@@ -87,12 +93,14 @@ func (a *App) Runs(ctx context.Context) ([]runlog.Run, error) {
 	}
 	all = append(all, sessions...)
 	results := make(chan []runlog.Run, sharedOn)
-	a.onSharingMachines(ctx, func(ctx context.Context, s *opsconn.Session, machine string) {
+	// The local runs are still listed while the machines are down.
+	_ = a.onSharingMachines(ctx, func(ctx context.Context, s *opsconn.Session, machine string) error {
 		r, err := s.Run(ctx, machine, remote.Script{Step: "read the run history", Root: true, Limit: maxHistoryBytes,
 			Text: "cat " + historyFile(logs, s.Cluster.Name) + " " + historyFile(logs.Sessions(), s.Cluster.Name) + " 2>/dev/null || true"})
 		if err == nil {
 			results <- readRuns(r.Stdout)
 		}
+		return err
 	})
 	close(results)
 	known := map[string]bool{}
@@ -122,28 +130,31 @@ func readRuns(text []byte) (all []runlog.Run) {
 	return all
 }
 
-// onSharingMachines calls do for each machine that stores the run history. It does nothing if the cluster is
-// unknown.
-func (a *App) onSharingMachines(ctx context.Context, do func(ctx context.Context, s *opsconn.Session, machine string)) {
-	ctx, cancel := timeout.Limit(ctx, shareTimeout)
+// onSharingMachines calls do for each machine that stores the run history, and returns an error if it fails for all of
+// them. It does nothing if the cluster is unknown.
+func (a *App) onSharingMachines(ctx context.Context, do func(context.Context, *opsconn.Session, string) error) error {
+	reading, cancel := timeout.Limit(ctx, shareTimeout)
 	defer cancel()
-	cluster, err := a.knownCluster(ctx)
+	cluster, err := a.knownCluster(reading)
 	if err != nil {
-		return
+		return nil
 	}
 	own := slices.DeleteFunc(slices.Clone(cluster.Machines), func(m inventory.Machine) bool { return m.Host.Container })
 	if len(own) == 0 {
-		return
+		return nil
 	}
 	s, err := opsconn.Open(ctx, cluster, a.Connection())
 	if err != nil {
-		return
+		return err
 	}
-	defer s.Close() // best effort; anything missed is uploaded by the next run
-	parallel.Map(own[:min(len(own), sharedOn)], func(m inventory.Machine) struct{} {
-		do(ctx, s, m.Name)
-		return struct{}{}
-	})
+	defer s.Close()
+	ctx, cancel = timeout.Limit(ctx, shareTimeout)
+	defer cancel()
+	errs := parallel.Map(own[:min(len(own), sharedOn)], func(m inventory.Machine) error { return do(ctx, s, m.Name) })
+	if slices.Contains(errs, nil) {
+		return nil
+	}
+	return errors.Join(errs...)
 }
 
 // knownCluster returns the cluster from the inventory file or the stack's state, without prompting or printing

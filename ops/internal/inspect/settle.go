@@ -19,6 +19,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/procedure/safety"
+	"weir/provision/network"
 	"weir/provision/remote/timeout"
 )
 
@@ -51,8 +52,12 @@ func VerifySettled(ctx context.Context, a *app.App, cluster inventory.Cluster, w
 }
 
 // VerifyForPulumi is like [VerifySettled] after a change, for the provider.
-func VerifyForPulumi(ctx context.Context, cluster inventory.Cluster, logins map[string]adminapi.Login, note func(string)) (string, bool, error) {
-	options := opsconn.Options{Logins: func(context.Context) (map[string]adminapi.Login, error) { return logins, nil }}
+func VerifyForPulumi(
+	ctx context.Context, n *network.Network, cluster inventory.Cluster, logins map[string]adminapi.Login,
+	note func(string),
+) (string, bool, error) {
+	options := opsconn.Options{Network: n}
+	options.Logins = func(context.Context) (map[string]adminapi.Login, error) { return logins, nil }
 	found, err := settle(ctx, cluster, options, SettleTimeout(cluster), note)
 	if err != nil {
 		return "", false, err

@@ -142,8 +142,7 @@ func (a commands) confirmFree(name string, plan reclaim.Plan, consent *app.Conse
 func (a commands) runFree(ctx context.Context, b reclaim.Broker, plan reclaim.Plan, log *runlog.Log) error {
 	progress := a.Console.NewProgress()
 	defer progress.StartHeartbeat("checking the replicas")()
-	f, closeFleet := newFleet(a.App)
-	defer closeFleet()
+	f := newFleet(a.App)
 	err := b.Run(ctx, f, plan, fleet.Pacing{}, observe(a.App, progress, nil, log))
 	for _, failed := range runlog.Failures(err) {
 		log.Write(runlog.Entry{Failure: &failed})

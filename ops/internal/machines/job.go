@@ -167,8 +167,7 @@ func (a commands) checkRebuildLoss(ctx context.Context, s *opsconn.Session, j in
 
 // changeJob applies a verb to a job's service while holding the machine's lock.
 func (a commands) changeJob(ctx context.Context, v jobVerb, j inventory.Job, m inventory.Machine, log *runlog.Log) error {
-	pool := opsconn.NewPool(nil)
-	defer pool.Close()
+	pool := a.Connections().Machines(opsconn.Interactive())
 	plan := machine.Plan{Machine: m.Name}
 	for _, action := range v.actions {
 		plan.Steps = append(plan.Steps, machine.Step{Phase: machine.Switch, Action: action, Kind: "service", Target: j.Unit})

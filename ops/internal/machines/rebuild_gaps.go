@@ -99,8 +99,7 @@ func (r Rebuild) rebuild(ctx context.Context, b reclaim.Broker, plan reclaim.Pla
 	if err != nil {
 		return err
 	}
-	f, closeFleet := newFleet(r.App)
-	defer closeFleet()
+	f := newFleet(r.App)
 	progress := r.Console.NewProgress()
 	defer progress.StartHeartbeat("rebuilding the replicas")()
 	return f.Locked(ctx, map[string]remote.Host{m.Name: m.Host}, func() error {
@@ -112,8 +111,7 @@ func (r Rebuild) rebuild(ctx context.Context, b reclaim.Broker, plan reclaim.Pla
 	})
 }
 
-// newFleet has its own connections, because a session's short timeouts are meant for interactive queries.
-func newFleet(a *app.App) (_ *fleet.Fleet, closeFleet func()) {
-	pool := a.Machines(remote.NewPool())
-	return &fleet.Fleet{Pool: pool, Holder: runlog.Begin{}.WithCurrentProcess().Holder()}, func() { pool.Close() }
+// newFleet has the default SSH timeouts, because a session's short ones are meant for interactive queries.
+func newFleet(a *app.App) *fleet.Fleet {
+	return &fleet.Fleet{Pool: a.Connections().Machines(), Holder: runlog.Begin{}.WithCurrentProcess().Holder()}
 }

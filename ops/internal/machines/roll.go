@@ -301,8 +301,7 @@ func (a commands) confirmRoll(plan rollcmd.Plan, yes bool) error {
 }
 
 func (a commands) runRoll(ctx context.Context, s *opsconn.Session, plan rollcmd.Plan, f rollFlags, w fleet.Canary, log *runlog.Log) error {
-	machines, closeFleet := newFleet(a.App)
-	defer closeFleet()
+	machines := newFleet(a.App)
 	progress := a.Console.NewProgress()
 	defer progress.StartHeartbeat("checking the servers")()
 	done := phrase.Count(plan.Restarts(), "server") + " restarted"

@@ -7,12 +7,13 @@ import (
 
 	"weir/provision/inventory"
 	"weir/provision/kafka/client/appclient"
+	"weir/provision/kafka/client/idle"
+	"weir/provision/network"
 	"weir/provision/remote"
 	"weir/provision/remote/timeout"
 )
 
-// dialTimeout bounds a connection attempt over any route: one second for the direct attempt and the rest for
-// the SSH tunnel.
+// dialTimeout bounds a connection attempt over any route, including the login for a tunnel.
 const dialTimeout = 5 * time.Second
 
 // DialContext connects to host:port directly if possible, and otherwise through the SSH connection of the
@@ -33,11 +34,28 @@ func (s *Session) DialContext(ctx context.Context, network, address string) (net
 	return s.dialerFor(host).DialContext(ctx, network, address)
 }
 
-// Tunneled reports whether the last connection to host:port needed an SSH tunnel.
-func (s *Session) Tunneled(address string) bool {
-	host, _, _ := net.SplitHostPort(address) // an invalid address has had no connection
-	return s.dialerFor(host).Tunneled(address)
+// DialBroker is like DialContext for a connection to Kafka, which may be an idle one. See [Session.RequireClusterID].
+func (s *Session) DialBroker(ctx context.Context, address string, negotiates bool) (net.Conn, error) {
+	if err := s.compareClusterID(ctx, address); err != nil {
+		return nil, err
+	}
+	return s.brokers().DialBroker(ctx, address, negotiates)
 }
+
+// brokers returns the dialer for Kafka that does not compare the cluster ID.
+func (s *Session) brokers() idle.Dialer {
+	scope := network.Plaintext
+	if k := s.Cluster.Kafka; k != nil && (k.TLS != nil || k.Login != "") {
+		scope = network.Operator
+	}
+	if s.opts.OnlySSH || s.opts.Via != "" {
+		scope += " via " + s.opts.Via
+	}
+	return s.opts.Network.Brokers(s, scope)
+}
+
+// Tunneled reports whether the last connection to host:port needed an SSH tunnel.
+func (s *Session) Tunneled(address string) bool { return s.routes.Tunneled(address) }
 
 // BlockedEndpoints returns the endpoints on a machine that are unreachable because its sshd refuses tunnels.
 func (s *Session) BlockedEndpoints(ctx context.Context, machine string) inventory.Endpoints {
@@ -48,29 +66,24 @@ func (s *Session) BlockedEndpoints(ctx context.Context, machine string) inventor
 	return s.Cluster.Endpoints(machine).Blocked(ctx, direct, s.On(machine))
 }
 
-// dialerFor returns the dialer for host. Dialers are cached because they remember which route worked.
-func (s *Session) dialerFor(host string) *remote.FallbackDialer {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.dialers[host] == nil {
-		s.dialers[host] = remote.Via(s.opts.Direct, s.tunnels(host)...)
-	}
-	return s.dialers[host]
+// dialerFor returns the dialer for the ports of host.
+func (s *Session) dialerFor(host string) remote.Dialer {
+	return s.routes.Via(s.opts.Direct, s.tunnels(host)...)
 }
 
 // tunnels returns the machines through which host may be reached. Normally this is only the machine with that
 // address, because tunneling to a dead machine through another one would make callers wait for a second
 // timeout. If no machine is known to have the address (an advertised name, for example), all machines are
 // returned. Options.Via overrides both cases.
-func (s *Session) tunnels(host string) []remote.Dialer {
+func (s *Session) tunnels(host string) []remote.Tunnel {
 	if s.opts.Via != "" {
-		return []remote.Dialer{OnMachine{s, s.opts.Via}}
+		return []remote.Tunnel{OnMachine{s, s.opts.Via}}
 	}
-	var all []remote.Dialer
+	var all []remote.Tunnel
 	for _, m := range s.Cluster.Machines {
 		via := OnMachine{s, m.Name}
 		if host == m.Address || host == m.Name || host == m.Host.Address {
-			return []remote.Dialer{via}
+			return []remote.Tunnel{via}
 		}
 		all = append(all, via)
 	}

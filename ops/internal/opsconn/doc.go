@@ -3,7 +3,7 @@
 //
 // It guarantees the following:
 //
-//   - Connections are opened on first use, with at most one SSH connection per machine.
+//   - Connections are opened on first use, or borrowed from the command's network.
 //   - Every call has a timeout, even if its context has no deadline. An unreachable machine delays only the
 //     calls that involve it, and only by a few seconds.
 //   - If an address is not directly reachable but its machine accepts SSH, the connection is tunneled through

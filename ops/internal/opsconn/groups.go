@@ -25,7 +25,7 @@ func Groups(ctx context.Context, access adminapi.Access, view cluster.View) grou
 	c.Dial = func(ctx context.Context, address string) (net.Conn, error) {
 		ctx, cancel := timeout.Limit(ctx, queryTimeout)
 		defer cancel()
-		conn, err := access.Dialer.DialContext(ctx, "tcp", address)
+		conn, err := access.Dial(ctx, address)
 		if err != nil {
 			return nil, &QueryError{address, err}
 		}

@@ -184,13 +184,14 @@ func (s *Session) UpgradableFeatures(ctx context.Context) ([]kafka.Level, error)
 	if !s.IsKRaft() {
 		return nil, nil
 	}
-	var all []adminapi.Features
-	for _, address := range s.Cluster.Bootstrap() {
-		f, err := s.Access().Features(ctx, address)
+	addresses := s.Cluster.Bootstrap()
+	all, errs := parallel.Try(addresses, func(address string) (adminapi.Features, error) {
+		return s.Access().Features(ctx, address)
+	})
+	for i, err := range errs {
 		if err != nil {
-			return nil, &QueryError{address, err}
+			return nil, &QueryError{addresses[i], err}
 		}
-		all = append(all, f)
 	}
 	return kafka.UpgradableLevels(all), nil
 }

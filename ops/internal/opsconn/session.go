@@ -5,9 +5,9 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -16,6 +16,7 @@ import (
 	"weir/provision/inventory"
 	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/client/login"
+	"weir/provision/network"
 	"weir/provision/remote"
 	"weir/provision/remote/timeout"
 )
@@ -41,9 +42,11 @@ type Connection = remote.Connection
 
 // Options configure how a Session connects. The zero value is suitable for interactive use.
 type Options struct {
-	// Connect opens the SSH connection to a machine. If nil, a remote.Pool is used.
+	// Network holds the connections of the command, which outlive the session. If nil, the session has its own.
+	Network *network.Network
+	// Connect opens the SSH connection to a machine. If nil, the network does.
 	Connect func(ctx context.Context, h remote.Host) (Connection, error)
-	// Direct dials from this host. If nil, a net.Dialer is used.
+	// Direct dials from this host. If nil, the network's dialer is used.
 	Direct remote.Dialer
 	// OnlySSH tunnels every connection through SSH without first trying a direct connection.
 	OnlySSH bool
@@ -56,8 +59,6 @@ type Options struct {
 	// Logins returns the credentials of a secured cluster's users by name, without the cluster's CA
 	// certificate. If it is nil, no credentials are known.
 	Logins func(ctx context.Context) (map[string]adminapi.Login, error)
-	// Log receives warnings from SSH connections. If nil, slog's default logger is used.
-	Log *slog.Logger
 }
 
 // Session holds a cluster's description and the connections to it. It is safe for concurrent use.
@@ -68,7 +69,8 @@ type Session struct {
 	ctx             context.Context // canceled by Close; bounds work that outlives a call
 	cancel          context.CancelFunc
 	opts            Options
-	pool            *remote.Pool // nil if Options.Connect is set
+	ownsNetwork     bool
+	routes          *remote.Routes
 	containerStates containerStates
 	tls             *tls.Config // verifies broker certificates; nil if brokers have none
 	// login authenticates to brokers that require it. Its Dialer field is unset.
@@ -78,9 +80,10 @@ type Session struct {
 
 	mu       sync.Mutex
 	attempts map[string]*attempt
-	dialers  map[string]*remote.FallbackDialer // keyed by host
 	clients  clients
-	ensemble singleflight.Group // deduplicates ZooKeeper queries for old brokers
+	// unverified is set while each connection to a broker must first compare the cluster ID.
+	unverified atomic.Pointer[idCheck]
+	ensemble   singleflight.Group // deduplicates ZooKeeper queries for old brokers
 }
 
 // attempt is one attempt to connect to a machine. Its result is valid once done is closed.
@@ -102,23 +105,44 @@ func Open(ctx context.Context, c inventory.Cluster, opts Options) (*Session, err
 			return nil, err
 		}
 	}
-	s := &Session{Cluster: c, opts: opts, attempts: map[string]*attempt{}, dialers: map[string]*remote.FallbackDialer{}}
+	s := &Session{Cluster: c, opts: opts, attempts: map[string]*attempt{}}
 	s.login = s.operatorLogin()
 	s.tls = s.tlsConfig()
 	s.ctx, s.cancel = context.WithCancel(context.WithoutCancel(ctx))
+	s.connect()
+	return s, nil
+}
+
+// connect completes the options that determine how the session reaches the machines.
+func (s *Session) connect() {
+	o := &s.opts
 	switch {
-	case opts.OnlySSH, opts.Via != "":
-		s.opts.Direct = noDirect{}
-	case opts.Direct == nil:
-		s.opts.Direct = remote.Direct(remote.WithContainerCheck(&net.Dialer{}, s.containerStates.lookupFunc(c, opts.Container)), nil, hosts(c)...)
+	case o.Network != nil:
+	case o.Connect != nil:
+		o.Network = new(network.Network)
+	default:
+		o.Network = network.New()
+		s.ownsNetwork = true
 	}
-	if s.opts.Connect == nil {
-		s.pool = NewPool(opts.Log, remote.WithDialer(remote.WithContainerCheck(&net.Dialer{}, s.containerStates.lookupFunc(c, opts.Container))))
-		s.opts.Connect = func(ctx context.Context, h remote.Host) (Connection, error) {
-			return s.pool.Get(ctx, h)
+	containerState := s.containerStates.lookupFunc(s.Cluster, o.Container)
+	s.routes = &o.Network.Routes
+	switch {
+	case o.OnlySSH, o.Via != "":
+		o.Direct = noDirect{}
+		s.routes = new(remote.Routes) // the other users of the network have a choice
+	case o.Direct == nil:
+		o.Direct = o.Network.DirectTo(hosts(s.Cluster), containerState)
+	}
+	if o.Connect == nil {
+		dialer := remote.WithContainerCheck(&net.Dialer{}, containerState)
+		machines := o.Network.Machines(Interactive(), remote.WithDialer(dialer))
+		o.Connect = func(ctx context.Context, h remote.Host) (Connection, error) {
+			if err := machines.Connect(ctx, h); err != nil {
+				return nil, err
+			}
+			return machines.On(h), nil
 		}
 	}
-	return s, nil
 }
 
 func hosts(c inventory.Cluster) []remote.Host {
@@ -129,12 +153,12 @@ func hosts(c inventory.Cluster) []remote.Host {
 	return all
 }
 
-// Close closes all connections.
+// Close closes the clients and, unless it belongs to the command, the network.
 func (s *Session) Close() error {
 	s.cancel()
 	err := s.closeKafka()
-	if s.pool != nil {
-		err = errors.Join(err, s.pool.Close())
+	if s.ownsNetwork {
+		err = errors.Join(err, s.opts.Network.Close())
 	}
 	return err
 }
@@ -245,41 +269,12 @@ type clients struct {
 	client sarama.Client
 }
 
-// WrongClusterError is returned when the brokers at the cluster's addresses belong to a different cluster.
-type WrongClusterError struct {
-	// Cluster is the cluster's name, Want is its recorded ID, and Found is the ID that the brokers report.
-	Cluster, Want, Found string
-}
-
-func (e *WrongClusterError) Error() string {
-	return fmt.Sprintf("the brokers at the addresses of cluster %s belong to a different cluster: expected cluster id %[3]s, got %[2]s", e.Cluster, e.Found, e.Want)
-}
-
-// VerifyClusterID fetches and returns the cluster ID. If it differs from the ID in the inventory, the error is
-// a *WrongClusterError. The ID is empty if no Kafka is declared or the brokers predate 0.10.1, which introduced
-// cluster IDs.
-func (s *Session) VerifyClusterID(ctx context.Context) (id string, err error) {
-	if s.Cluster.Kafka == nil {
-		return "", nil
-	}
-	view, err := s.firstMetadata(ctx, adminapi.MetadataWithoutTopics, nil)
-	if id = view.ClusterID; id == "" {
-		return "", err
-	}
-	if want := s.Cluster.Kafka.ClusterID; want != "" && want != id {
-		return id, &WrongClusterError{Cluster: s.Cluster.Name, Want: want, Found: id}
-	}
-	return id, nil
-}
-
-// NewPool returns an SSH connection pool with timeouts suited to interactive use. Warnings go to log, which may
-// be nil.
-func NewPool(log *slog.Logger, more ...remote.Option) *remote.Pool {
-	opts := append([]remote.Option{remote.WithTimeouts(sshConnectTimeout, sshHandshakeTimeout)}, more...)
-	if log != nil {
-		opts = append(opts, remote.WithLogger(log))
-	}
-	return remote.NewPool(opts...)
+// Interactive returns the SSH timeouts for a command that an operator is waiting for.
+func Interactive() remote.Option {
+	return remote.Options(
+		remote.WithTimeouts(sshConnectTimeout, sshHandshakeTimeout),
+		remote.WithRedialTimeout(sshConnectTimeout),
+	)
 }
 
 // containerStateTimeout bounds a query to the local container engine.

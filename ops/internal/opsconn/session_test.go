@@ -156,22 +156,24 @@ func TestDialContext_PicksWorkingRoute(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			log := make(chan string, 10)
-			s := open(t, twoMachines(), Options{
-				Direct: tt.direct(log), OnlySSH: tt.onlySSH,
-				Connect: func(_ context.Context, h remote.Host) (Connection, error) {
-					return fakeMachine{remotetest.New(h.Name), pipeTo(h.Name, log)}, nil
-				},
+			synctest.Test(t, func(t *testing.T) { // the direct attempt must not lose its head start on a busy host
+				log := make(chan string, 10)
+				s := open(t, twoMachines(), Options{
+					Direct: tt.direct(log), OnlySSH: tt.onlySSH,
+					Connect: func(_ context.Context, h remote.Host) (Connection, error) {
+						return fakeMachine{remotetest.New(h.Name), pipeTo(h.Name, log)}, nil
+					},
+				})
+				conn, err := s.DialContext(t.Context(), "tcp", tt.address)
+				if err != nil {
+					t.Fatal(err)
+				}
+				conn.Close()
+				// Machines are tried concurrently, so more log entries may follow.
+				if got := <-log; !strings.HasSuffix(got, tt.want) {
+					t.Errorf("got %q, want %q", got, tt.want)
+				}
 			})
-			conn, err := s.DialContext(t.Context(), "tcp", tt.address)
-			if err != nil {
-				t.Fatal(err)
-			}
-			conn.Close()
-			// Machines are tried concurrently, so more log entries may follow.
-			if got := <-log; !strings.HasSuffix(got, tt.want) {
-				t.Errorf("got %q, want %q", got, tt.want)
-			}
 		})
 	}
 }

@@ -22,6 +22,7 @@ import (
 	"weir/ops/internal/subnet"
 	"weir/provision/kafka/client/adminapi"
 	"weir/provision/message/hint"
+	"weir/provision/network"
 	"weir/provision/remote/timeout"
 	"weir/provision/workstation/secretref"
 )
@@ -29,11 +30,13 @@ import (
 // Execute runs a command line and returns its exit code.
 func Execute(ctx context.Context, args []string, routes func() (subnet.Routing, error), in io.Reader, out, errOut io.Writer) exit.Code {
 	a := &app.App{Console: app.NewConsole(in, out, errOut), Args: args, Routes: routes, Resolver: new(secretref.Resolver)}
+	a.Network = network.New()
+	defer a.Network.Close() // the command has reported its result
 	root := New(a)
 	root.SetArgs(args)
 	root.SetOut(out)
 	root.SetErr(errOut)
-	err := root.ExecuteContext(a.WithJournal(ctx))
+	err := root.ExecuteContext(a.WithJournal(a.Network.WithDistance(ctx)))
 	var code exit.Code
 	switch {
 	case err == nil:

@@ -18,6 +18,7 @@ import (
 	"weir/ops/internal/topics"
 	"weir/ops/internal/ui"
 	"weir/ops/internal/up"
+	"weir/provision/network"
 	"weir/provision/remote"
 )
 
@@ -25,7 +26,7 @@ import (
 func (r *run) app() *app.App {
 	a := &app.App{
 		Console: &ui.Console{In: r.terminal, Interactive: true, Out: stdout{r.terminal}, Err: r.terminal, Live: true, Now: time.Now},
-		Stack:   stackName, Dir: r.dir, Network: network{r.world}, Operate: r.operate,
+		Stack:   stackName, Dir: r.dir, Network: network.Over(transport{r.world}), Operate: r.operate,
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -90,10 +91,10 @@ func electUnclean(ctx context.Context, r *run) error {
 	return r.ops(ctx, "topic", "elect", "--unclean", "--yes")
 }
 
-// network adds an SSH port to each machine, which accepts connections and nothing more.
-type network struct{ *model.World }
+// transport adds an SSH port to each machine, which accepts connections and nothing more.
+type transport struct{ *model.World }
 
-func (n network) DialContext(ctx context.Context, kind, address string) (net.Conn, error) {
+func (n transport) DialContext(ctx context.Context, kind, address string) (net.Conn, error) {
 	host, isSSH := strings.CutSuffix(address, ":22")
 	if !isSSH {
 		return n.World.DialContext(ctx, kind, address)

@@ -36,7 +36,7 @@ func (a commands) inspectMachines(ctx context.Context, p drive.Project, d *draft
 		return err
 	}
 	local := make([]string, len(d.Machines))
-	err = onKnownMachines(ctx, config, p.Root, func(ctx context.Context, i int, r remote.Runner) error {
+	err = a.onKnownMachines(ctx, config, p.Root, func(ctx context.Context, i int, r remote.Runner) error {
 		m := &d.Machines[i]
 		if err := detectArchitecture(ctx, r, m); err != nil {
 			return err

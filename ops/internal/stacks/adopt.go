@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -28,6 +27,7 @@ import (
 	"weir/provision/kafka/client/login"
 	"weir/provision/kafka/cluster"
 	"weir/provision/message/hint"
+	"weir/provision/network"
 	"weir/provision/problem"
 	"weir/provision/remote"
 	"weir/provision/remote/parallel"
@@ -170,19 +170,17 @@ func (a commands) discover(ctx context.Context, p drive.Project, d *draft.Draft)
 		return adopt.Found{}, err
 	}
 	a.WarnOfConfig(config, "")
-	pool := remote.NewPool()
-	defer pool.Close()
 	hosts := map[string]remote.Host{}
 	for _, m := range config.Machines {
 		hosts[m.Name] = config.Host(p.Root, m)
 	}
-	machines, err := a.readWhenStarted(ctx, pool, config.Machines, hosts)
+	machines, err := a.readWhenStarted(ctx, config.Machines, hosts)
 	if err != nil {
 		return adopt.Found{}, a.wantsSecret(err)
 	}
 	found, problems := adopt.Evaluate(machines)
 	if len(problems) == 0 {
-		problems, err = confirmWithRetry(ctx, pool, hosts, &found, adopt.RecentlyStarted(machines))
+		problems, err = a.confirmWithRetry(ctx, hosts, &found, adopt.RecentlyStarted(machines))
 	}
 	if err := errors.Join(err, refusal(problems)); err != nil {
 		return found, err
@@ -196,7 +194,7 @@ func (a commands) discover(ctx context.Context, p drive.Project, d *draft.Draft)
 			m.Rack = found.Kafka.Brokers[b].Rack
 		}
 	}
-	return found, detectArchitectures(ctx, d, config, p.Root)
+	return found, a.detectArchitectures(ctx, d, config, p.Root)
 }
 
 // parser is app.ParseConfig or app.ParseUnpinned.
@@ -252,7 +250,10 @@ func refusal(problems problem.List) error {
 }
 
 // readWhenStarted inspects all machines, first waiting for any server that is still starting to listen.
-func (a commands) readWhenStarted(ctx context.Context, pool *remote.Pool, machines []stack.Machine, hosts map[string]remote.Host) (found []adopt.Machine, err error) {
+func (a commands) readWhenStarted(
+	ctx context.Context, machines []stack.Machine, hosts map[string]remote.Host,
+) (found []adopt.Machine, err error) {
+	pool := a.Connections().Machines()
 	reported := false
 	err = rollout.Wait(ctx, timeout.Scaled(ctx, rollout.DefaultTimeout), func(ctx context.Context) error {
 		ctx, cancel := timeout.Limit(ctx, readTimeout)
@@ -277,11 +278,13 @@ func (a commands) readWhenStarted(ctx context.Context, pool *remote.Pool, machin
 const settleTimeout = 45 * time.Second
 
 // confirmWithRetry is like confirm, but retries for a while if the cluster is still settling.
-func confirmWithRetry(ctx context.Context, pool *remote.Pool, hosts map[string]remote.Host, found *adopt.Found, settling bool) (problems problem.List, err error) {
+func (a commands) confirmWithRetry(
+	ctx context.Context, hosts map[string]remote.Host, found *adopt.Found, settling bool,
+) (problems problem.List, err error) {
 	once := func(context.Context) error {
 		ctx, cancel := timeout.Limit(ctx, readTimeout)
 		defer cancel()
-		problems, err = confirm(ctx, pool, hosts, found)
+		problems, err = confirm(ctx, a.Connections(), hosts, found)
 		return errors.Join(err, problems.Err())
 	}
 	if once(ctx) != nil && settling {
@@ -291,7 +294,9 @@ func confirmWithRetry(ctx context.Context, pool *remote.Pool, hosts map[string]r
 }
 
 // readAll inspects all machines concurrently.
-func readAll(ctx context.Context, pool *remote.Pool, machines []stack.Machine, hosts map[string]remote.Host) ([]adopt.Machine, error) {
+func readAll(
+	ctx context.Context, pool remote.Machines, machines []stack.Machine, hosts map[string]remote.Host,
+) ([]adopt.Machine, error) {
 	found, errs := parallel.Try(machines, func(m stack.Machine) (adopt.Machine, error) {
 		return adopt.Read(ctx, pool.On(hosts[m.Name]), m.Address)
 	})
@@ -300,18 +305,21 @@ func readAll(ctx context.Context, pool *remote.Pool, machines []stack.Machine, h
 
 // confirm compares the discovered configuration with the running cluster, tunneling through its machines if
 // necessary.
-func confirm(ctx context.Context, pool *remote.Pool, hosts map[string]remote.Host, found *adopt.Found) (problem.List, error) {
+func confirm(
+	ctx context.Context, n *network.Network, hosts map[string]remote.Host, found *adopt.Found,
+) (problem.List, error) {
+	pool := n.Machines()
 	ensemble := zookeeper.Ensemble{
 		Members: found.ZooKeeper.Members, ClientPort: found.ZooKeeper.ClientPort,
 		Dialer: func(machine string) remote.Dialer { return pool.On(hosts[machine]) },
 	}
-	var tunnels []remote.Dialer
+	var tunnels []remote.Tunnel
 	var machines []login.Machine
 	for _, b := range found.Kafka.Brokers {
 		machine := pool.On(hosts[b.Machine])
 		tunnels, machines = append(tunnels, machine), append(machines, login.Machine{Runner: machine, Config: found.Kafka.WithDefaults().LoginFrom()})
 	}
-	var dialer remote.Dialer = remote.Via(&net.Dialer{}, tunnels...)
+	var dialer remote.Dialer = n.Via(n.Direct(), tunnels...)
 	if found.Kafka.WithDefaults().LoginFrom() != "" {
 		own := login.NewCustomDialer(dialer, strconv.Itoa(found.Kafka.BaseListener().Port), machines...)
 		if problems := own.StoreProblems(ctx); len(problems) > 0 {

@@ -22,8 +22,8 @@ const detectTimeout = 15 * time.Second
 
 // detectArchitectures declares the architecture of each machine. It does not rely on the default, which depends on the
 // workstation. config describes how to connect to the draft's machines. The preflight checks report an unsupported architecture.
-func detectArchitectures(ctx context.Context, d *draft.Draft, config stack.Config, root string) error {
-	return onKnownMachines(ctx, config, root, func(ctx context.Context, i int, r remote.Runner) error {
+func (a commands) detectArchitectures(ctx context.Context, d *draft.Draft, config stack.Config, root string) error {
+	return a.onKnownMachines(ctx, config, root, func(ctx context.Context, i int, r remote.Runner) error {
 		return detectArchitecture(ctx, r, &d.Machines[i])
 	})
 }
@@ -37,11 +37,12 @@ func detectArchitecture(ctx context.Context, r remote.Runner, m *stack.Machine) 
 }
 
 // onKnownMachines calls do concurrently for each of [knownMachines].
-func onKnownMachines(ctx context.Context, config stack.Config, root string, do func(context.Context, int, remote.Runner) error) error {
+func (a commands) onKnownMachines(
+	ctx context.Context, config stack.Config, root string, do func(context.Context, int, remote.Runner) error,
+) error {
 	ctx, cancel := timeout.Limit(ctx, detectTimeout)
 	defer cancel()
-	pool := opsconn.NewPool(nil)
-	defer pool.Close()
+	pool := a.Connections().Machines(opsconn.Interactive())
 	return parallel.Each(knownMachines(config, root), func(i int) error { return do(ctx, i, pool.On(config.Host(root, config.Machines[i]))) })
 }
 

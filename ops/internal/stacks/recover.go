@@ -25,6 +25,7 @@ import (
 	"weir/provision/machine"
 	"weir/provision/message/hint"
 	"weir/provision/remote"
+	"weir/provision/remote/timeout"
 )
 
 // recoverFlags holds the flags of the recover command.
@@ -87,7 +88,7 @@ func (a commands) recover(ctx context.Context, f recoverFlags) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	ctx, cancel := timeout.Within(ctx, readTimeout)
 	defer cancel()
 	remains, err := a.readMachines(ctx, p, d, f.machines)
 	if err != nil {
@@ -160,8 +161,7 @@ func (a commands) readMachines(ctx context.Context, p drive.Project, d draft.Dra
 		return nil, err
 	}
 	a.WarnOfConfig(config, "")
-	pool := remote.NewPool()
-	defer pool.Close()
+	pool := a.Connections().Machines()
 	all, errs := make([]stack.Remains, len(config.Machines)), make([]error, len(config.Machines))
 	var wg sync.WaitGroup
 	for i, m := range config.Machines {

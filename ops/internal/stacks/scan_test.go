@@ -9,6 +9,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"weir/infra/stack"
+	"weir/ops/internal/app"
 	"weir/ops/internal/app/apptest"
 	"weir/ops/internal/draft"
 	"weir/ops/internal/drive"
@@ -58,7 +59,8 @@ func TestDetectArchitectures_DoesNotDependOnWorkstation(t *testing.T) {
 		s := remotetest.Start(t, remotetest.Config{Env: []string{"PATH=" + bin + ":" + os.Getenv("PATH")}})
 		d := draft.Draft{Machines: []stack.Machine{{Name: "a", Address: "127.0.0.1", Port: s.Host().Port, HostKey: s.Host().HostKey}}}
 		config := stack.Config{Machines: d.Machines, SSH: stack.SSH{PrivateKeyFile: keyFile(t, s)}}
-		if err := detectArchitectures(t.Context(), &d, config, ""); err != nil || d.Machines[0].Architecture != want {
+		err := commands{new(app.App)}.detectArchitectures(t.Context(), &d, config, "")
+		if err != nil || d.Machines[0].Architecture != want {
 			t.Errorf("%s: got %q, %v; want %q", uname, d.Machines[0].Architecture, err, want)
 		}
 	}

@@ -205,8 +205,7 @@ func (a commands) runPreflight(ctx context.Context, config stack.Config, root st
 	if err != nil {
 		return preflight.Report{}, err
 	}
-	pool := a.Machines(opsconn.NewPool(nil))
-	defer pool.Close()
+	pool := a.Connections().Machines(opsconn.Interactive())
 	connect := func(h remote.Host) remote.Runner { return pool.On(h) }
 	return preflight.Run(ctx, connect, config.Name, subjects, preflight.Options{Skip: config.OS.SkipChecks}), ctx.Err()
 }

@@ -35,6 +35,9 @@ func (r *repairRun) clearLeftovers(ctx context.Context) error {
 	if r.flags.certificates || r.clusterErr != nil {
 		return nil
 	}
+	if err := r.GuardUpdate(ctx); err != nil {
+		return err
+	}
 	s, err := opsconn.Open(ctx, r.cluster, r.Connection())
 	if err == nil {
 		defer s.Close()

@@ -213,6 +213,9 @@ func (r *run) change(ctx context.Context) (err error) {
 	if !r.changes.Any() && !r.planned.PhasesDue {
 		return nil
 	}
+	if err := r.GuardUpdate(ctx); err != nil {
+		return err
+	}
 	_, unknown := r.stack.Cluster(ctx)
 	r.first = unknown != nil
 	if err = r.applyPlan(ctx); err != nil {

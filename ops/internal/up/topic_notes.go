@@ -7,6 +7,7 @@ import (
 	"weir/ops/internal/opsconn"
 	"weir/ops/internal/up/plan"
 	"weir/provision/inventory"
+	"weir/provision/network"
 )
 
 // noteTopics shows the components' notes about the topics that a plan removes or creates.
@@ -33,8 +34,8 @@ func (a commands) noteTopics(ctx context.Context, d plan.Document) {
 }
 
 // ReviewForPulumi returns the components' notes about a change, for the provider.
-func ReviewForPulumi(ctx context.Context, applied, declared inventory.Cluster) []string {
-	s, err := opsconn.Open(ctx, applied, opsconn.Options{})
+func ReviewForPulumi(ctx context.Context, n *network.Network, applied, declared inventory.Cluster) []string {
+	s, err := opsconn.Open(ctx, applied, opsconn.Options{Network: n})
 	if err != nil {
 		return []string{"cannot check how the change affects the backups: " + err.Error()}
 	}

@@ -14,6 +14,7 @@ import (
 	"weir/provision/machine"
 	"weir/provision/remote"
 	"weir/provision/remote/parallel"
+	"weir/provision/remote/timeout"
 )
 
 // Lost is a machine that was removed from the cluster while it was unreachable.
@@ -47,7 +48,7 @@ const lostDialTimeout = 2 * time.Second
 // ReachableAgain returns the lost machines that are reachable again, or whose address now belongs to a
 // different host.
 func (u Uninstaller) ReachableAgain(ctx context.Context, lost []Lost) (reachable []Lost) {
-	ctx, cancel := context.WithTimeout(ctx, lostDialTimeout)
+	ctx, cancel := timeout.Within(ctx, lostDialTimeout)
 	defer cancel()
 	var mu sync.Mutex
 	_ = parallel.Each(lost, func(m Lost) error {

@@ -54,19 +54,6 @@ func TestView_FailsWhenCanceledOrUnreachable(t *testing.T) {
 	}
 }
 
-func TestDialer_TriesEachMachine(t *testing.T) {
-	near, far := net.Pipe()
-	defer far.Close()
-	refused := dialFunc(func(context.Context) (net.Conn, error) { return nil, syscall.ECONNREFUSED })
-	open := dialFunc(func(context.Context) (net.Conn, error) { return near, nil })
-	if conn, err := remote.Via(refused, open).DialContext(t.Context(), "tcp", "b:9092"); err != nil || conn != near {
-		t.Errorf("got %v, %v; want the second machine's connection", conn, err)
-	}
-	if _, err := remote.Via(refused, refused).DialContext(t.Context(), "tcp", "b:9092"); !errors.Is(err, syscall.ECONNREFUSED) {
-		t.Errorf("got %v, want the refusals", err)
-	}
-}
-
 type dialFunc func(ctx context.Context) (net.Conn, error)
 
 func (f dialFunc) DialContext(ctx context.Context, _, _ string) (net.Conn, error) { return f(ctx) }
@@ -74,7 +61,7 @@ func (f dialFunc) DialContext(ctx context.Context, _, _ string) (net.Conn, error
 func newAdmin(t *testing.T, d remote.Dialer) *Admin {
 	t.Helper()
 	v, _ := kafka.LookUp(kafka.DefaultVersion)
-	a, err := NewAdmin([]string{"broker.invalid:9092"}, v, remote.Via(d), nil)
+	a, err := NewAdmin([]string{"broker.invalid:9092"}, v, d, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

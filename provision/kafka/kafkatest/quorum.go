@@ -1,9 +1,7 @@
 package kafkatest
 
 import (
-	"bufio"
 	"encoding/binary"
-	"io"
 	"net"
 	"slices"
 	"strconv"
@@ -14,6 +12,7 @@ import (
 
 	"weir/provision/kafka"
 	"weir/provision/kafka/client/brokertest"
+	"weir/provision/kafka/client/rawrequest"
 	"weir/provision/kafka/cluster"
 	"weir/provision/remote/remotetest"
 )
@@ -68,24 +67,43 @@ func Quorum(t *testing.T, lost int32, voters ...int32) (a *cluster.Admin, remove
 	return a, removed
 }
 
-// route proxies a connection to the broker, or to the controller if its first request is a quorum request,
-// which sarama's mock does not support.
+// route passes each request of a connection to the broker, or to the controller if it is a quorum request, which
+// sarama's mock does not support.
 func route(conn net.Conn, broker, controller string) {
-	from, to := bufio.NewReader(conn), broker
-	first, err := from.Peek(4 + 2) // the size and API key fields
-	if err != nil {
-		return
+	for {
+		request, err := rawrequest.ReadFrame(conn, nil, maxFrameBytes)
+		if err != nil {
+			return
+		}
+		to := broker
+		key := kmsg.Key(binary.BigEndian.Uint16(request))
+		if key == kmsg.DescribeQuorum || key == kmsg.RemoveRaftVoter {
+			to = controller
+		}
+		response, err := forward(request, to)
+		if err != nil || writeFrame(conn, response) != nil {
+			return
+		}
 	}
-	if key := int16(binary.BigEndian.Uint16(first[4:])); key == (&kmsg.DescribeQuorumRequest{}).Key() || key == (&kmsg.RemoveRaftVoterRequest{}).Key() {
-		to = controller
-	}
+}
+
+const maxFrameBytes = 1 << 20
+
+func forward(request []byte, to string) ([]byte, error) {
 	upstream, err := net.Dial("tcp", to)
 	if err != nil {
-		return
+		return nil, err
 	}
 	defer upstream.Close() // the test checks only the client side
-	go func() { _, _ = io.Copy(upstream, from) }()
-	_, _ = io.Copy(conn, upstream)
+	if err := writeFrame(upstream, request); err != nil {
+		return nil, err
+	}
+	return rawrequest.ReadFrame(upstream, nil, maxFrameBytes)
+}
+
+func writeFrame(conn net.Conn, frame []byte) error {
+	_, err := conn.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(frame))), frame...))
+	return err
 }
 
 // BrokerWithQuorumLeader starts mock broker 0, which reports the given quorum leader, and returns its address.

@@ -1,6 +1,7 @@
 // Package timeout limits how long weir waits for machines and brokers. Each timeout is sized for a healthy
-// system, and a single factor scales all of them for slow environments. Like a deadline, the factor is carried
-// in the context so that it reaches every wait.
+// system nearby, and a single factor scales all of them. The factor is the larger of --slow and the one that follows
+// from the measured round-trip time; see [Distance]. Like a deadline, it is carried in the context so that it reaches
+// every wait.
 //
 // This package is not part of weir's public API.
 package timeout
@@ -39,17 +40,22 @@ func Parse(text string) (float64, error) {
 	return factor, nil
 }
 
-// With returns a context in which all timeouts are multiplied by factor.
+// With returns a context in which all timeouts are multiplied by at least factor.
 func With(ctx context.Context, factor float64) context.Context {
 	return context.WithValue(ctx, key{}, factor)
 }
 
-// Factor returns the timeout factor of ctx, or 1 if none is set.
+// Factor returns the timeout factor of ctx, or 1 if none is set. It can change while the distance is being measured.
 func Factor(ctx context.Context) float64 {
-	if factor, ok := ctx.Value(key{}).(float64); ok {
-		return factor
+	factor, set := ctx.Value(key{}).(float64)
+	if !set {
+		factor = 1
 	}
-	return 1
+	if d := distanceOf(ctx); d != nil {
+		distant, _ := d.factor()
+		factor = max(factor, distant)
+	}
+	return factor
 }
 
 // Scaled returns limit scaled by the factor of ctx.
@@ -73,7 +79,23 @@ func Limit(ctx context.Context, limit time.Duration) (context.Context, context.C
 // LimitTo is like Limit with a custom message. what precedes the duration in the error, for example "not done
 // after".
 func LimitTo(ctx context.Context, limit time.Duration, what string) (context.Context, context.CancelFunc) {
-	return context.WithTimeoutCause(ctx, Scaled(ctx, limit), &Error{What: what, After: Scaled(ctx, limit), factor: Factor(ctx)})
+	return limitWithCause(ctx, limit, func() error {
+		return &Error{What: what, After: Scaled(ctx, limit), factor: Factor(ctx)}
+	})
+}
+
+// Within is like Limit for a caller that describes the timeout itself. The cause is context.DeadlineExceeded.
+func Within(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
+	return limitWithCause(ctx, limit, func() error { return context.DeadlineExceeded })
+}
+
+func limitWithCause(
+	ctx context.Context, limit time.Duration, cause func() error,
+) (context.Context, context.CancelFunc) {
+	if unmeasured(ctx) {
+		return newProvisional(ctx, limit, cause)
+	}
+	return context.WithTimeoutCause(ctx, Scaled(ctx, limit), cause())
 }
 
 // NoResponse returns the error for a response that did not arrive within limit.

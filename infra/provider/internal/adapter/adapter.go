@@ -13,7 +13,6 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
 	"weir/provision/message/hint"
-	"weir/provision/remote/timeout"
 )
 
 // Traits describes a resource type to the adapters. The zero value suits most types.
@@ -66,7 +65,7 @@ func WithSchema(provider p.Provider, schema []byte, version string) p.Provider {
 	return provider
 }
 
-// WithTimeoutFactor multiplies the machine and broker timeouts of each request by factor.
-func WithTimeoutFactor(provider p.Provider, factor float64) p.Provider {
-	return requests.Wrap(provider, func(ctx context.Context) context.Context { return timeout.With(ctx, factor) })
+// WithContext passes the context of each request through prepare.
+func WithContext(provider p.Provider, prepare func(context.Context) context.Context) p.Provider {
+	return requests.Wrap(provider, prepare)
 }

@@ -64,7 +64,8 @@ func declaredStore(ctx context.Context, s *opsconn.Session, b inventory.Backup) 
 	if !store.IsURL(b.To) {
 		return machineDir{machine, b.To}, nil
 	}
-	o := store.S3Options{AccessKeyID: b.AccessKeyID, Dial: remote.Via(new(net.Dialer), machine).DialContext}
+	dialer := new(remote.Routes).Via(new(net.Dialer), machine)
+	o := store.S3Options{AccessKeyID: b.AccessKeyID, Dial: dialer.DialContext}
 	if b.InstanceRole { // always through the tunnel, because this host may have a role of its own
 		o.Role = &store.Role{Endpoint: store.MetadataEndpoint, Dial: machine.DialContext}
 		return store.Open(b.To, o)

@@ -9,7 +9,6 @@ import (
 	"weir/ops/internal/inspect/verify/report"
 	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
-	"weir/provision/remote/timeout"
 )
 
 // assessLimit allows for an unresponsive broker (6 s), and then for the requests to the other brokers.
@@ -28,7 +27,9 @@ func activeChecks(c inventory.Cluster) []string {
 // of [Run] that change nothing, starting with the same observations that the status shows. They wait at most maxGrace for a
 // transient condition to end.
 func Assess(ctx context.Context, s *opsconn.Session, o Options, maxGrace time.Duration) (status.Status, report.Report) {
-	o.Skip, o.Timeout = slices.Concat(o.Skip, activeChecks(s.Cluster)), timeout.Scaled(ctx, assessLimit)+maxGrace
+	o.Skip = slices.Concat(o.Skip, activeChecks(s.Cluster))
+	o.Timeout = 0
+	o.runLimit = assessLimit + maxGrace
 	c, cancel := newChecker(ctx, s, o)
 	defer cancel()
 	c.passive, c.maxGrace = true, maxGrace

@@ -12,7 +12,6 @@ import (
 	"weir/provision/kafka/procedure/peers"
 	"weir/provision/machine"
 	"weir/provision/remote/parallel"
-	"weir/provision/remote/timeout"
 )
 
 // endpoints returns the listeners that the nodes on a machine must reach.
@@ -55,7 +54,7 @@ func (c *checker) evalLinks(links []peers.Link) (f []report.Finding) {
 
 // dialFrom connects from the named machine to each of its endpoints.
 func (c *checker) dialFrom(ctx context.Context, name string, r *recorder) []peers.Link {
-	links, err := c.endpoints(name).Dial(timeout.With(ctx, max(1, c.timeoutFactor)), c.Peers().On(name))
+	links, err := c.endpoints(name).Dial(c.withFactor(ctx), c.Peers().On(name))
 	if errors.Is(err, machine.ErrNoBash) {
 		r.fail(report.Unsupported(name, "the connections to the other nodes", err.Error(), "install bash"))
 	} else if err != nil {

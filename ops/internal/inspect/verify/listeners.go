@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -27,6 +28,8 @@ const (
 	// connectLimit bounds one connection attempt. A working route connects in milliseconds, and a lost packet
 	// is retransmitted after 1 s.
 	connectLimit = 3 * time.Second
+	// firewallLimit is how long to wait for the first direct connection if all of them have needed a tunnel so far.
+	firewallLimit = 150 * time.Millisecond
 	// remoteConnectLimit bounds a connectivity test from a machine, including the SSH connection to it.
 	remoteConnectLimit = 8 * time.Second
 )
@@ -108,7 +111,7 @@ func (c *checker) withOverride(ctx context.Context, f report.Finding) report.Fin
 // network, which is not a failure.
 func (c *checker) dialFromHere(ctx context.Context, advertised map[string]status.Broker, r *recorder) {
 	addresses := slices.Sorted(maps.Keys(advertised))
-	failed := parallel.Map(addresses, func(address string) error { return c.dialDirect(ctx, address) })
+	failed := c.dialAllDirect(ctx, addresses)
 	if len(failed) > 0 && !slices.Contains(failed, nil) {
 		r.note("no listener is reachable without SSH; this host appears to be outside the cluster's network")
 		return
@@ -122,4 +125,26 @@ func (c *checker) dialFromHere(ctx context.Context, advertised map[string]status
 			})
 		}
 	}
+}
+
+// dialAllDirect returns the result of a direct connection to each address. A firewall that drops them all is the
+// normal case for a workstation, so it does not wait for retransmissions unless some address is reachable.
+func (c *checker) dialAllDirect(ctx context.Context, addresses []string) []error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var reached atomic.Bool
+	giveUp := time.AfterFunc(c.scaled(firewallLimit), func() {
+		direct := slices.ContainsFunc(addresses, func(address string) bool { return !c.Tunneled(address) })
+		if !direct && !reached.Load() {
+			cancel()
+		}
+	})
+	defer giveUp.Stop()
+	return parallel.Map(addresses, func(address string) error {
+		err := c.dialDirect(ctx, address)
+		if err == nil {
+			reached.Store(true)
+		}
+		return err
+	})
 }

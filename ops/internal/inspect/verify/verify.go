@@ -49,6 +49,9 @@ type Options struct {
 	// RecountAll exempts the recount of a calculator's input from all timeouts. Progress, if set, receives its progress.
 	RecountAll bool
 	Progress   func(string)
+
+	// runLimit replaces RunLimit if it is not zero.
+	runLimit time.Duration
 }
 
 // With returns the options with the stack's unfinished procedures.
@@ -231,11 +234,18 @@ func Run(ctx context.Context, s *opsconn.Session, o Options) report.Report {
 	return found
 }
 
+// limit returns the context of a whole run.
+func (o Options) limit(ctx context.Context) (context.Context, context.CancelFunc) {
+	if o.Timeout > 0 {
+		return context.WithTimeout(ctx, o.Timeout)
+	}
+	return timeout.Within(ctx, cmp.Or(o.runLimit, RunLimit))
+}
+
 // newChecker starts the timeout of a run.
 func newChecker(ctx context.Context, s *opsconn.Session, o Options) (*checker, context.CancelFunc) {
-	limit := cmp.Or(o.Timeout, timeout.Scaled(ctx, RunLimit))
-	timeoutFactor := max(timeout.Factor(ctx), limit.Seconds()/RunLimit.Seconds())
-	limited, cancel := context.WithTimeout(timeout.With(ctx, timeoutFactor), limit)
+	timeoutFactor := max(timeout.Factor(ctx), o.Timeout.Seconds()/RunLimit.Seconds())
+	limited, cancel := o.limit(timeout.With(ctx, timeoutFactor))
 	var unlimited context.Context
 	if o.RecountAll {
 		unlimited = timeout.With(ctx, timeoutFactor)
@@ -271,16 +281,18 @@ func (c *checker) evaluate(ctx context.Context, o Options) report.Report {
 // scaled multiplies a timeout by this run's factor. A user who asks for a longer run has slow machines, so
 // every request needs more time.
 func (c *checker) scaled(limit time.Duration) time.Duration {
-	if c.timeoutFactor <= 1 {
-		return limit
-	}
-	return time.Duration(float64(limit) * c.timeoutFactor).Round(100 * time.Millisecond)
+	return timeout.Scaled(c.withFactor(cmp.Or(c.ctx, context.Background())), limit)
+}
+
+// withFactor returns a context with this run's factor, which a greater distance can still increase.
+func (c *checker) withFactor(ctx context.Context) context.Context {
+	return timeout.With(ctx, max(1, c.timeoutFactor))
 }
 
 // bounded returns a context that expires after the scaled limit. Its error message is the given prefix followed
 // by the duration.
 func (c *checker) bounded(ctx context.Context, limit time.Duration, prefix string) (context.Context, context.CancelFunc) {
-	return timeout.LimitTo(timeout.With(ctx, max(1, c.timeoutFactor)), limit, prefix)
+	return timeout.LimitTo(c.withFactor(ctx), limit, prefix)
 }
 
 func runAll(ctx context.Context, c *checker, all []check, chosen func(string) bool) []report.Result {
@@ -311,11 +323,11 @@ func (one check) skipped(why string) report.Result {
 // do runs the check with its timeout.
 func (one check) do(ctx context.Context, c *checker) report.Result {
 	started := time.Now()
-	limit := c.scaled(one.limit)
+	limit := one.limit
 	if one.of == ofJobs && c.unlimited != nil {
 		ctx, limit = c.unlimited, recountAllLimit
 	}
-	ctx, cancel := context.WithTimeout(ctx, limit)
+	ctx, cancel := timeout.Within(c.withFactor(ctx), limit)
 	defer cancel()
 	r := &recorder{stopped: c.stopped, afterChange: c.afterChange}
 	done := make(chan struct{})
@@ -333,7 +345,7 @@ func (one check) do(ctx context.Context, c *checker) report.Result {
 		}
 	}
 	if ctx.Err() != nil && !r.failed() { // an incomplete check must not pass
-		r.keep(one.timeoutFinding(c, limit, r.waitingFor(), time.Since(started)))
+		r.keep(one.timeoutFinding(c, c.scaled(limit), r.waitingFor(), time.Since(started)))
 	}
 	result := r.seal()
 	result.Name, result.Title = one.name, one.title

@@ -65,10 +65,28 @@ type Access struct {
 	// Version is the Kafka protocol version. Negotiates is true if the brokers support the ApiVersions request.
 	Version    sarama.KafkaVersion
 	Negotiates bool
-	// Dialer connects to the brokers.
+	// Dialer connects to the brokers. If it is a [BrokerDialer], requests can use idle connections.
 	Dialer remote.Dialer
 	// Answer is the timeout for each response.
 	Answer time.Duration
+}
+
+// BrokerDialer is a dialer that treats connections to Kafka differently from others; see idle.Dialer. A dialer that
+// wraps it opens a new connection each time, which is slower but always correct.
+type BrokerDialer interface {
+	DialBroker(ctx context.Context, address string, negotiates bool) (net.Conn, error)
+}
+
+// Dial returns a connection for Kafka requests that the caller encodes itself.
+func (a Access) Dial(ctx context.Context, address string) (net.Conn, error) {
+	return a.dial(ctx, address, false)
+}
+
+func (a Access) dial(ctx context.Context, address string, negotiates bool) (net.Conn, error) {
+	if d, reuses := a.Dialer.(BrokerDialer); reuses {
+		return d.DialBroker(ctx, address, negotiates)
+	}
+	return a.Dialer.DialContext(ctx, "tcp", address)
 }
 
 // Config returns a sarama client configuration with automatic topic creation disabled. Its dials are canceled
@@ -96,11 +114,15 @@ type dialer struct {
 
 func (d dialer) responseTimeout() time.Duration { return timeout.Scaled(d.ctx, d.access.Answer) }
 
-// Dial connects to a host:port address.
-func (d dialer) Dial(network, address string) (net.Conn, error) {
+// Dial connects sarama to a host:port address.
+func (d dialer) Dial(_, address string) (net.Conn, error) {
+	return d.dial(address, d.access.Negotiates)
+}
+
+func (d dialer) dial(address string, negotiates bool) (net.Conn, error) {
 	ctx, cancel := timeout.Limit(d.ctx, dialTimeout)
 	defer cancel()
-	conn, err := d.access.Dialer.DialContext(ctx, network, address)
+	conn, err := d.access.dial(ctx, address, negotiates)
 	if err != nil {
 		return nil, err
 	}

@@ -20,13 +20,13 @@ import (
 // may be 100,000 of them.
 const maxResponseBytes = 16 << 20
 
-// Exchange sends one request to the broker at address (host:port) on a new connection and returns the response.
+// Exchange sends one request to the broker at address (host:port) and returns the response.
 // It is for requests that sarama does not support. A response that is only partially decoded is returned
 // together with an error.
 func (a Access) Exchange(ctx context.Context, address string, request kmsg.Request) (kmsg.Response, error) {
 	return timeout.Bounded(ctx, func() (kmsg.Response, error) {
 		d := dialer{ctx, a}
-		conn, err := d.Dial("tcp", address)
+		conn, err := d.dial(address, false)
 		if err != nil {
 			return nil, err
 		}

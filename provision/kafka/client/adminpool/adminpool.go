@@ -22,6 +22,7 @@ import (
 	"weir/provision/kafka/client/login"
 	"weir/provision/kafka/client/registry"
 	"weir/provision/kafka/cluster"
+	"weir/provision/network"
 	"weir/provision/remote"
 	"weir/provision/remote/timeout"
 )
@@ -70,7 +71,9 @@ type Clients struct {
 	Fleet *fleet.Fleet
 	// Direct dials brokers without a tunnel.
 	Direct remote.Dialer
-	Cache  *Cache
+	// Network holds the routes and the idle connections.
+	Network *network.Network
+	Cache   *Cache
 }
 
 // Admin returns the cluster's admin client, which the cache closes.
@@ -174,12 +177,17 @@ func (c Clients) newAdmin(version kafka.Version, brokers []Broker, zookeeper []s
 			return nil, err
 		}
 		if path.Base(sources[0].Config) == kafka.LoginFile {
-			return cluster.NewAdmin(bootstrap, version, login.NewCustomDialer(dialer, port, sources...), nil)
+			custom := login.NewCustomDialer(dialer, port, sources...)
+			return cluster.NewAdmin(bootstrap, version, c.Network.Brokers(custom, network.Operator), nil)
 		}
 		operator := login.Dialer{Dialer: dialer, Operator: login.NewOperator(append(sources, more...)...), Ports: []string{port, strconv.Itoa(kafka.DefaultControllersPort)}}
-		if dialer = operator; changing != nil {
-			changing.Dialer, dialer = operator, changing
+		dialer = c.Network.Brokers(operator, network.Operator)
+		if changing != nil { // it keeps no idle connections, because the listener changes
+			changing.Dialer = operator
+			dialer = changing
 		}
+	} else {
+		dialer = c.Network.Brokers(dialer, network.Plaintext)
 	}
 	if !version.Features.Has(kafka.ZooKeeperMode) {
 		return cluster.NewAdmin(bootstrap, version, dialer, nil)
@@ -200,10 +208,10 @@ func (c Clients) CredentialSources(brokers []Broker) (all []login.Machine) {
 
 // Dialer returns a dialer that reaches the brokers directly or through an SSH tunnel.
 func (c Clients) Dialer(brokers []Broker) remote.Dialer {
-	var tunnels []remote.Dialer
+	var tunnels []remote.Tunnel
 	var hosts []remote.Host
 	for _, b := range brokers {
 		hosts, tunnels = append(hosts, b.Host), append(tunnels, c.Fleet.Pool.On(b.Host))
 	}
-	return remote.Via(remote.Direct(c.Direct, nil, hosts...), tunnels...)
+	return c.Network.Via(remote.Direct(c.Direct, nil, hosts...), tunnels...)
 }

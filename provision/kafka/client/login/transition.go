@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"weir/provision/kafka/client/idle"
 	"weir/provision/remote"
 	"weir/provision/remote/parallel"
 )
@@ -118,6 +119,8 @@ func (c *TransitionDialer) controller(ctx context.Context, network, address stri
 // unchanged.
 func Unsecured(d remote.Dialer) remote.Dialer {
 	switch d := d.(type) {
+	case idle.Dialer:
+		return Unsecured(d.Dialer)
 	case Dialer:
 		return d.Dialer
 	case *TransitionDialer:
