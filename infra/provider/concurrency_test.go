@@ -16,14 +16,15 @@ import (
 	"weir/provision/remote/parallel"
 )
 
-func TestConcurrencyLimit_ExemptsOnlyBatchedTopics(t *testing.T) {
+func TestConcurrencyLimit_ExemptsOnlyBatchedReads(t *testing.T) {
 	const limit, callers = 2, 10
 	legacy := property.NewMap(map[string]property.Value{"zookeeper": property.New([]property.Value{property.New("zk:2181")})})
 	for name, c := range map[string]struct {
 		request p.ReadRequest
 		running int32
 	}{
-		"user":               {p.ReadRequest{Urn: urn("User")}, limit},
+		"user":               {p.ReadRequest{Urn: urn("User")}, callers},
+		"host":               {p.ReadRequest{Urn: urn("Host")}, limit},
 		"topic":              {p.ReadRequest{Urn: urn("Topic")}, callers},
 		"topic in ZooKeeper": {p.ReadRequest{Urn: urn("Topic"), Inputs: legacy}, limit},
 	} {

@@ -31,7 +31,7 @@ type User struct{ env *Env }
 const userKind update.Kind = "User"
 
 func (u User) descriptor() descriptor {
-	return descriptor{resource: infer.Resource(&u), rules: update.Rules{
+	return descriptor{resource: infer.Resource(&u), traits: adapter.Traits{BatchedReads: true}, rules: update.Rules{
 		Identity: []string{"name"}, Locations: update.ByBroker,
 		ClusterID: u.env.clusterID, ComparesClusters: func(property.Map) bool { return true },
 		Detail:   func(inputs property.Map) any { return adapter.Decode[UserArgs](inputs).grant() },

@@ -2,6 +2,7 @@
 // caller has opened. Package adminapi opens connections, and has a function for each admin request. Package login provides
 // the credentials of a secured cluster, and registry replaces the admin requests that Kafka 0.8 does not have.
 // [weir/provision/kafka/cluster.Admin] combines them, and package adminpool shares one for each declared cluster.
+// Package idle keeps their connections open between requests.
 //
 // Choose a client by the task:
 //

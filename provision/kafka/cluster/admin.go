@@ -23,6 +23,7 @@ import (
 	"github.com/cenkalti/backoff/v5"
 
 	"weir/provision/kafka"
+	"weir/provision/kafka/access"
 	"weir/provision/kafka/client/adminapi"
 	"weir/provision/remote"
 )
@@ -48,6 +49,7 @@ type Admin struct {
 	views        batch[struct{}, View]
 	topicViews   batch[string, View]
 	descriptions batch[string, ExistingTopic]
+	users        batch[string, access.User]
 	creations    batch[kafka.Topic, struct{}]
 	// sentinel names a topic that existed in the last listing of all topics. A starting broker reports every topic as
 	// unknown, so that result is conclusive only in a response that also has an existing topic.

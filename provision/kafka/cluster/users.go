@@ -166,19 +166,61 @@ func (a *Admin) ChangeQuotas(ctx context.Context, user string, c access.QuotaCha
 }
 
 // User returns a user's ACLs, quotas and password mechanisms. If the error is [ErrNoAuthorizer], everything but
-// the ACLs is still filled in.
-func (a *Admin) User(ctx context.Context, name string) (u access.User, err error) {
-	if u.Quotas, err = a.UserQuotas(ctx, name); err != nil {
-		return u, err
-	}
-	passwords, err := a.Passwords(ctx, name)
+// the ACLs is still filled in. Concurrent calls share their requests.
+func (a *Admin) User(ctx context.Context, name string) (access.User, error) {
+	return a.users.do(ctx, name, func(ctx context.Context, names []string) ([]access.User, []error) {
+		found, err := a.describeUsers(ctx, slices.Compact(slices.Sorted(slices.Values(names))))
+		all := make([]access.User, len(names))
+		for i, name := range names {
+			all[i] = access.User{
+				Quotas:    maps.Clone(found[name].Quotas),
+				Passwords: slices.Clone(found[name].Passwords),
+				ACLs:      slices.Clone(found[name].ACLs),
+			}
+		}
+		return all, slices.Repeat([]error{err}, len(names))
+	})
+}
+
+// describeUsers sends three requests for any number of users. The filters of quotas and ACLs select either one user
+// or all of them.
+func (a *Admin) describeUsers(ctx context.Context, names []string) (map[string]access.User, error) {
+	quotas, err := a.quotasOf(ctx, names)
 	if err != nil {
-		return u, err
+		return nil, err
 	}
-	u.Passwords = passwords[name]
-	rules, err := a.Rules(ctx, access.Principal(name))
+	passwords, err := a.Passwords(ctx, names...)
+	if err != nil {
+		return nil, err
+	}
+	principal := ""
+	if len(names) == 1 {
+		principal = access.Principal(names[0])
+	}
+	rules, err := a.Rules(ctx, principal)
+	acls := map[string][]access.ACL{}
 	for _, r := range rules {
-		u.ACLs = append(u.ACLs, r.ACL)
+		acls[r.Principal] = append(acls[r.Principal], r.ACL)
 	}
-	return u, err
+	found := map[string]access.User{}
+	for _, name := range names {
+		found[name] = access.User{Quotas: quotas[name], Passwords: passwords[name], ACLs: acls[access.Principal(name)]}
+	}
+	return found, err
+}
+
+// quotasOf returns the quotas of at least the named users, by name.
+func (a *Admin) quotasOf(ctx context.Context, names []string) (map[string]map[string]float64, error) {
+	if len(names) == 1 {
+		quotas, err := a.UserQuotas(ctx, names[0])
+		return map[string]map[string]float64{names[0]: quotas}, err
+	}
+	all, err := a.Quotas(ctx)
+	found := map[string]map[string]float64{}
+	for _, l := range all {
+		if l.User != "" {
+			found[l.User] = l.Quotas
+		}
+	}
+	return found, err
 }

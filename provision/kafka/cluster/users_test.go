@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"reflect"
 	"slices"
 	"testing"
 	"time"
@@ -16,6 +17,7 @@ import (
 	"weir/provision/kafka/access"
 	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/kafkatest"
+	"weir/provision/remote/parallel"
 )
 
 // securedFixture wraps a running secured broker with test helpers.
@@ -212,6 +214,30 @@ func (c securedFixture) quotas(t *testing.T) {
 	})
 	if is, err := c.Admin.UserQuotas(t.Context(), "nobody"); err != nil || len(is) > 0 {
 		t.Errorf("got %v, %v", is, err)
+	}
+	c.describeConcurrently(t, "q")
+}
+
+// describeConcurrently compares the results of batched and single requests. withQuota names a user that has a quota.
+func (c securedFixture) describeConcurrently(t *testing.T, withQuota string) {
+	const withACL = "batched"
+	acl := access.ACL{Resource: access.Topic, Name: "orders", Operation: access.Read, Host: access.Anywhere}
+	c.must(c.Admin.ChangeRules(t.Context(), access.Principal(withACL), access.Batch{ACLs: []access.ACL{acl}}))
+	c.must(c.Admin.SetPassword(t.Context(), withACL, access.Password{Mechanism: access.SCRAM512, Text: "secret"}))
+	c.eventually(func(ctx context.Context) error {
+		if u, err := c.Admin.User(ctx, withACL); err != nil || len(u.ACLs) != 1 || len(u.Passwords) != 1 {
+			return fmt.Errorf("got %+v, %v; want an ACL and a password", u, err)
+		}
+		return nil
+	})
+	names := slices.Repeat([]string{withQuota, withACL, "nobody"}, 10)
+	batched, errs := parallel.Try(names, func(name string) (access.User, error) { return c.Admin.User(t.Context(), name) })
+	c.must(errors.Join(errs...))
+	for i, name := range names {
+		single, err := c.Admin.User(t.Context(), name)
+		if err != nil || !reflect.DeepEqual(batched[i], single) {
+			t.Errorf("%s: got %+v in a batch, want %+v, %v", name, batched[i], single, err)
+		}
 	}
 }
 

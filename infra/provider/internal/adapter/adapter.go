@@ -25,6 +25,8 @@ type Traits struct {
 	MarksUnknowns bool
 	// Batched, if set, reports whether concurrent operations on resources with such inputs share their requests.
 	Batched func(inputs property.Map) bool
+	// BatchedReads is like Batched, but only for reads.
+	BatchedReads bool
 	// Import reads an object by its ID. If it is nil, imports are refused.
 	Import func(ctx context.Context, req p.ReadRequest, read Read) (p.ReadResponse, error)
 }

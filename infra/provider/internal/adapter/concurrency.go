@@ -25,7 +25,12 @@ func WithConcurrencyLimit(run context.Context, provider p.Provider, traits Looku
 			return nil, fmt.Errorf("not started: %w", context.Cause(run))
 		}
 	}
-	provider.Read = limited(provider.Read, func(req p.ReadRequest) (func(), error) { return acquire(req.Urn, req.Inputs) })
+	provider.Read = limited(provider.Read, func(req p.ReadRequest) (func(), error) {
+		if traits(req.Urn).BatchedReads {
+			return func() {}, nil
+		}
+		return acquire(req.Urn, req.Inputs)
+	})
 	provider.Create = limited(provider.Create, func(req p.CreateRequest) (func(), error) { return acquire(req.Urn, req.Properties) })
 	provider.Update = limited(provider.Update, func(req p.UpdateRequest) (func(), error) { return acquire(req.Urn, req.Inputs) })
 	remove := provider.Delete
