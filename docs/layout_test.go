@@ -104,7 +104,8 @@ func TestDocs_WordLimits(t *testing.T) {
 		}
 		words := 0
 		for _, file := range files {
-			words += len(strings.Fields(read(t, file)))
+			prose := fence.ReplaceAllString(read(t, file), "")
+			words += len(strings.Fields(prose))
 		}
 		if words > limit {
 			t.Errorf("%s has %d words, want at most %d", pattern, words, limit)

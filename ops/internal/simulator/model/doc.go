@@ -18,7 +18,7 @@
 //   - Machines: the shell of the scripts; uploads; the time that a reboot takes; several disks; /etc/fstab; the start check's record of
 //     a loss, and its election of an incomplete copy.
 //   - Network: delays, including the duration of a timeout and of a shutdown that hangs; partitions by port, or between
-//     groups of machines; partitions that outlast the repair.
+//     groups of machines; partitions that outlast the repair; the reuse of idle connections.
 //   - Kafka: uncommitted metadata; stale metadata on a broker that is not cut off; log recovery; SASL; certificate expiry; a
 //     new disk in a static quorum; custom listeners; consumer groups; copy bandwidth; moves between log directories.
 //   - ZooKeeper: lagging dual writes; stalled leaders; chroots; TLS; versions before 3.5; growing the ensemble; transaction
