@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"weir/provision/remote"
+	"weir/provision/remote/parallel"
 	"weir/provision/remote/timeout"
 )
 
@@ -61,14 +62,20 @@ func (e *NotServingError) Error() string { return "not serving requests: " + e.R
 // Probe returns the status of the member at address (host:port), using two connections. If the member responds
 // but is not serving, the error is a *NotServingError.
 func Probe(ctx context.Context, dial remote.Dialer, address string) (Status, error) {
-	s, err := server{address, dial}.status(ctx)
+	responses, errs := parallel.Try([]string{"srvr", "conf"}, func(word string) ([]byte, error) {
+		return sendCommand(ctx, dial, address, word)
+	})
+	if errs[0] != nil {
+		return Status{}, errs[0]
+	}
+	s, err := parseServer(responses[0])
 	if err != nil {
 		return Status{}, err
 	}
-	resp, err := sendCommand(ctx, dial, address, "conf")
-	if err != nil {
-		return Status{}, err
+	if errs[1] != nil {
+		return Status{}, errs[1]
 	}
+	resp := responses[1]
 	s.ID, s.Membership = parseConf(resp)
 	if conf := maps.Collect(lines(resp, "=")); strings.HasSuffix(conf["dataDir"], version2) {
 		s.snapshotDir, s.logDir = conf["dataDir"], conf["dataLogDir"]

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"path"
+	"slices"
+	"strings"
 
 	"github.com/go-zookeeper/zk"
 
@@ -49,10 +51,48 @@ func (s server) read(ctx context.Context, paths []string) (tree, error) {
 			return err
 		}
 		for level := []string{"/"}; err == nil && len(level) > 0 && len(t)+len(level) <= maxZnodes; {
-			level, err = t.add(conn, level)
+			level, err = t.addLevel(conn, level)
 		}
 		return err
 	})
+}
+
+// addLevel is like add, but also reads the descendants that Kafka's layout predicts. That halves the round trips,
+// because the tree has seven levels. It returns the children that have not been read yet.
+func (t tree) addLevel(conn *zk.Conn, paths []string) (unread []string, _ error) {
+	var guesses []string
+	for _, p := range paths {
+		guesses = append(guesses, likelyDescendants(p)...)
+	}
+	if len(t)+len(paths)+len(guesses) > maxZnodes {
+		guesses = nil
+	}
+	children, err := t.add(conn, slices.Concat(paths, guesses))
+	for _, p := range guesses {
+		if t[p].revision == (revision{}) {
+			delete(t, p)
+		}
+	}
+	for _, child := range children {
+		if _, read := t[child]; !read {
+			unread = append(unread, child)
+		}
+	}
+	return unread, err
+}
+
+// likelyDescendants returns the znodes below p that have fixed names. A wrong guess only costs a request.
+func likelyDescendants(p string) []string {
+	parent := path.Dir(p)
+	switch {
+	case p == "/":
+		return []string{"/brokers", "/brokers/topics", "/config", "/config/topics"}
+	case strings.HasSuffix(parent, "/brokers/topics"):
+		return []string{p + "/partitions"}
+	case path.Base(parent) == "partitions":
+		return []string{p + "/state"}
+	}
+	return nil
 }
 
 // add reads znodes, and returns their children. It omits /zookeeper, which each member writes itself.
