@@ -79,13 +79,19 @@ func (s *Session) tunnels(host string) []remote.Tunnel {
 	if s.opts.Via != "" {
 		return []remote.Tunnel{OnMachine{s, s.opts.Via}}
 	}
-	var all []remote.Tunnel
+	var all, bySSHAddress []remote.Tunnel
 	for _, m := range s.Cluster.Machines {
 		via := OnMachine{s, m.Name}
-		if host == m.Address || host == m.Name || host == m.Host.Address {
+		if host == m.Address || host == m.Name {
 			return []remote.Tunnel{via}
 		}
+		if host == m.Host.Address {
+			bySSHAddress = append(bySSHAddress, via)
+		}
 		all = append(all, via)
+	}
+	if len(bySSHAddress) == 1 { // machines behind forwarded ports can share that address
+		return bySSHAddress
 	}
 	return all
 }
