@@ -24,7 +24,8 @@ func TestConcurrencyLimit_ExemptsOnlyBatchedReads(t *testing.T) {
 		running int32
 	}{
 		"user":               {p.ReadRequest{Urn: urn("User")}, callers},
-		"host":               {p.ReadRequest{Urn: urn("Host")}, limit},
+		"host":               {p.ReadRequest{Urn: urn("Host")}, callers},
+		"container":          {p.ReadRequest{Urn: urn("Machine")}, limit},
 		"topic":              {p.ReadRequest{Urn: urn("Topic")}, callers},
 		"topic in ZooKeeper": {p.ReadRequest{Urn: urn("Topic"), Inputs: legacy}, limit},
 	} {

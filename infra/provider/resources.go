@@ -71,14 +71,17 @@ func (all descriptors) secrets() adapter.SecretKeys {
 
 // installed describes a component that a replacement adopts, if it has one of the same machines.
 func installed(r infer.InferredResource, identity ...string) descriptor {
-	return descriptor{resource: r, rules: update.Rules{Identity: identity, Locations: update.ByMachine}}
+	return descriptor{
+		resource: r, traits: adapter.Traits{BatchedReads: true}, // one script observes all components of a machine
+		rules: update.Rules{Identity: identity, Locations: update.ByMachine},
+	}
 }
 
 // singleInstance describes a resource that is removed before its replacement starts, because two instances would produce or count
 // the same records twice.
 func singleInstance(r infer.InferredResource, identity ...string) descriptor {
 	return descriptor{
-		resource: r, traits: adapter.Traits{DeleteBeforeReplace: true},
+		resource: r, traits: adapter.Traits{DeleteBeforeReplace: true, BatchedReads: true},
 		rules: update.Rules{Identity: identity, Locations: update.ByRoute, Recreated: true},
 	}
 }

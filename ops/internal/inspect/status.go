@@ -54,11 +54,13 @@ exit code. It omits the "listeners" and "cleaner" checks, which are too costly t
 		if interval <= 0 {
 			return exit.Usage(errors.New("--interval must be greater than 0"))
 		}
-		s, err := a.Session(c.Context())
+		s, err := a.UnverifiedSession(c.Context())
 		if err != nil {
 			return err
 		}
 		defer s.Close()
+		guarded := make(chan error, 1) // the status changes nothing, so only its output waits for the cluster ID
+		go func() { guarded <- a.Guard(c.Context(), s) }()
 		a.NoteRunInProgress()
 		added, err := a.addedSession(c.Context(), s.Cluster)
 		if err != nil {
@@ -67,11 +69,17 @@ exit code. It omits the "listeners" and "cleaner" checks, which are too costly t
 		defer added.Close()
 		edits := a.UnappliedEdits(c.Context())
 		if watch {
+			if err := <-guarded; err != nil {
+				return err
+			}
 			return a.watchStatus(c.Context(), s, added, edits, interval, *format)
 		}
 		traffic := status.SampleTraffic(c.Context(), s, status.TrafficSample)
 		found := a.collectStatus(c.Context(), s, added, verify.Options{})
 		found.Traffic = traffic()
+		if err := <-guarded; err != nil {
+			return err
+		}
 		return a.showStatus(c.Context(), s.Cluster, found, edits, *format)
 	}
 	c.Flags().BoolVarP(&watch, "watch", "w", false, "refresh the status continuously until interrupted")

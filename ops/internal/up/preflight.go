@@ -30,6 +30,7 @@ import (
 	"weir/provision/message/hint"
 	"weir/provision/preflight"
 	"weir/provision/remote"
+	"weir/provision/remote/timeout"
 )
 
 func (a commands) preflightCommand() *cobra.Command {
@@ -155,7 +156,8 @@ func (a commands) beginPreflight(ctx context.Context, s *app.OpenedStack, what s
 			}
 		}()
 	})
-	late := time.AfterFunc(slowPlanThreshold, begin)
+	slow, cancel := timeout.Within(context.WithoutCancel(ctx), slowPlanThreshold)
+	stopWaiting := context.AfterFunc(slow, begin)
 	if !s.Exists() {
 		begin()
 	}
@@ -165,7 +167,8 @@ func (a commands) beginPreflight(ctx context.Context, s *app.OpenedStack, what s
 		}
 	}
 	return watch, func(changes event.Changes, planned error) error {
-		late.Stop()
+		stopWaiting()
+		cancel()
 		if planned == nil && !changes.Any() {
 			return nil
 		}

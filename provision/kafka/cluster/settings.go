@@ -15,6 +15,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/configdef"
+	"weir/provision/remote/parallel"
 )
 
 // RefusedSettingError is returned when a running broker rejects a dynamic setting.
@@ -201,6 +202,69 @@ func (a *Admin) Outdated(ctx context.Context, id int32, want map[string]string, 
 	return outdated(want, current, restarts), err
 }
 
+// OutdatedOnBrokers is like Outdated for several brokers, by ID. restarts lists those that will be restarted first.
+// Brokers that are not registered are omitted.
+func (a *Admin) OutdatedOnBrokers(
+	ctx context.Context, want map[int32]map[string]string, restarts []int32,
+) (map[int32]map[string]string, error) {
+	names := map[int32][]string{}
+	for id, settings := range want {
+		names[id] = slices.Sorted(maps.Keys(settings))
+	}
+	current, err := a.settingsOfBrokers(ctx, names)
+	all := map[int32]map[string]string{}
+	for id, settings := range current {
+		all[id] = outdated(want[id], settings, slices.Contains(restarts, id))
+	}
+	return all, err
+}
+
+// OverridesOnBrokers is like DynamicOverrides for several brokers, by ID. Brokers that are not registered are omitted.
+func (a *Admin) OverridesOnBrokers(ctx context.Context, names map[int32][]string) (map[int32][]string, error) {
+	current, err := a.settingsOfBrokers(ctx, names)
+	all := map[int32][]string{}
+	for id, settings := range current {
+		maps.DeleteFunc(settings, func(_ string, s effectiveSetting) bool { return !s.overridden })
+		all[id] = slices.Sorted(maps.Keys(settings))
+	}
+	return all, err
+}
+
+// brokersSettings holds the effective settings of several brokers, by ID and name.
+type brokersSettings = map[int32]map[string]effectiveSetting
+
+// settingsOfBrokers queries the registered brokers concurrently. It skips those for which no setting is named.
+func (a *Admin) settingsOfBrokers(ctx context.Context, names map[int32][]string) (brokersSettings, error) {
+	ids := slices.DeleteFunc(slices.Sorted(maps.Keys(names)), func(id int32) bool { return len(names[id]) == 0 })
+	if len(ids) == 0 {
+		return nil, nil
+	}
+	describe := func(client sarama.Client, _ sarama.ClusterAdmin) (brokersSettings, error) {
+		brokers := map[int32]*sarama.Broker{}
+		for _, id := range ids {
+			b, err := find(client, id)
+			if err == nil {
+				brokers[id] = b
+			} else if !errors.Is(err, sarama.ErrBrokerNotFound) {
+				return nil, err
+			}
+		}
+		registered := slices.Sorted(maps.Keys(brokers))
+		found, errs := parallel.Try(registered, func(id int32) (map[string]effectiveSetting, error) {
+			return settingsOn(brokers[id], id, names[id])
+		})
+		all := brokersSettings{}
+		for i, id := range registered {
+			if errs[i] != nil {
+				return nil, fmt.Errorf("broker %d: %w", id, errs[i])
+			}
+			all[id] = found[i]
+		}
+		return all, nil
+	}
+	return query(ctx, a, "describing the configuration of the brokers", describe)
+}
+
 // effectiveSetting is the value of a setting on a running broker, and its origin.
 type effectiveSetting struct {
 	value string
@@ -257,6 +321,10 @@ func brokerSettings(client sarama.Client, id int32, names []string) (map[string]
 	if err != nil {
 		return nil, err
 	}
+	return settingsOn(b, id, names)
+}
+
+func settingsOn(b *sarama.Broker, id int32, names []string) (map[string]effectiveSetting, error) {
 	settings, err := adminapi.SettingsOf(b, adminapi.OneBroker(id), names...)
 	current := map[string]effectiveSetting{}
 	for _, c := range settings {

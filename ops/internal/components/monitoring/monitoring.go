@@ -42,18 +42,20 @@ const prometheusStart = 10 * time.Second
 
 // summary returns a summary of the configured and firing alerts, and where to view them.
 func summary(ctx context.Context, d descriptor.Deployed) string {
-	ctx, cancel := context.WithTimeout(ctx, prometheusStart)
+	ctx, cancel := timeout.Within(ctx, prometheusStart)
 	defer cancel()
 	s, err := d.Open(ctx)
 	if err != nil {
 		return err.Error()
 	}
 	defer s.Close() // read-only; a close error is harmless
+	exporterDown := make(chan bool, 1)
+	go func() { exporterDown <- d.Failing(ctx, s, inventory.ExporterService) }()
 	for {
 		found := Query(ctx, s)
 		if found.Error == "" {
 			found.Unreachable = nil // the other server may still be starting
-			found.ExporterDown = d.Failing(ctx, s, inventory.ExporterService)
+			found.ExporterDown = <-exporterDown
 			return found.afterUpdate()
 		}
 		if timeout.Pause(ctx, prometheusStart/20) != nil {

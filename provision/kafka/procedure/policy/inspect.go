@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"sync"
 
 	"weir/provision/kafka"
 	"weir/provision/kafka/client/adminpool"
@@ -43,8 +44,11 @@ func (c Change) Drift(ctx context.Context, unreachable []string) map[string][]ma
 		return nil
 	}
 	all := map[string][]machine.Difference{}
+	var levels map[string][]machine.Difference
+	var reading sync.WaitGroup
+	reading.Go(func() { levels, err = roll.LogLevelDrift(ctx, unreachable) })
 	maps.Copy(all, c.configDrift(ctx, roll, unreachable))
-	levels, err := roll.LogLevelDrift(ctx, unreachable)
+	reading.Wait()
 	if err != nil {
 		c.Warn(err.Error())
 	}

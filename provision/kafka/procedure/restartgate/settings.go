@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/IBM/sarama"
 	"github.com/cenkalti/backoff/v5"
 
 	"weir/provision/fleet/health"
@@ -177,20 +176,17 @@ func repeatedRates() func(name string) bool {
 
 // StaleOverrides returns the dynamic settings that [Roll.Completion] would delete from the running brokers, by machine.
 func (r Roll) StaleOverrides(ctx context.Context) (map[string][]string, error) {
+	removed := map[int32][]string{}
+	for _, id := range r.Brokers {
+		removed[id] = r.Removed[id]
+	}
+	found, err := r.Admin.OverridesOnBrokers(ctx, removed) // Finish checks a stopped broker at the end of the change
+	if err != nil {
+		return nil, err
+	}
 	all, repeated := map[string][]string{}, repeatedRates()
 	for _, machine := range slices.Sorted(maps.Keys(r.Brokers)) {
-		id := r.Brokers[machine]
-		if len(r.Removed[id]) == 0 {
-			continue
-		}
-		overrides, err := r.Admin.DynamicOverrides(ctx, id, r.Removed[id])
-		if errors.Is(err, sarama.ErrBrokerNotFound) {
-			continue // the broker is down; Finish checks it at the end of the change
-		}
-		if err != nil {
-			return nil, err
-		}
-		if overrides = slices.DeleteFunc(overrides, repeated); len(overrides) > 0 {
+		if overrides := slices.DeleteFunc(found[r.Brokers[machine]], repeated); len(overrides) > 0 {
 			all[machine] = overrides
 		}
 	}
@@ -200,20 +196,23 @@ func (r Roll) StaleOverrides(ctx context.Context) (map[string][]string, error) {
 // Outdated returns the dynamic settings that [Roll.Completion] would change on the running brokers, by machine. restarted
 // lists the machines whose brokers will have been restarted by then.
 func (r Roll) Outdated(ctx context.Context, restarted []string) (map[string]map[string]string, error) {
+	want := map[int32]map[string]string{}
+	var restarts []int32
+	for machine, id := range r.Brokers {
+		want[id] = r.Dynamic[id]
+		if slices.Contains(restarted, machine) {
+			restarts = append(restarts, id)
+		}
+	}
+	found, err := r.Admin.OutdatedOnBrokers(ctx, want, restarts) // a stopped broker reads its file at startup
+	if err != nil {
+		return nil, err
+	}
 	all, repeated := map[string]map[string]string{}, repeatedRates()
 	for _, machine := range slices.Sorted(maps.Keys(r.Brokers)) {
-		id := r.Brokers[machine]
-		if len(r.Dynamic[id]) == 0 {
-			continue
-		}
-		changed, err := r.Admin.Outdated(ctx, id, r.Dynamic[id], slices.Contains(restarted, machine))
-		if errors.Is(err, sarama.ErrBrokerNotFound) {
-			continue // the broker is down, and reads its file at startup
-		}
-		if err != nil {
-			return nil, err
-		}
-		if maps.DeleteFunc(changed, func(name, _ string) bool { return repeated(name) }); len(changed) > 0 {
+		changed := found[r.Brokers[machine]]
+		maps.DeleteFunc(changed, func(name, _ string) bool { return repeated(name) })
+		if len(changed) > 0 {
 			all[machine] = changed
 		}
 	}
