@@ -231,7 +231,9 @@ func (c securedFixture) describeConcurrently(t *testing.T, withQuota string) {
 		return nil
 	})
 	names := slices.Repeat([]string{withQuota, withACL, "nobody"}, 10)
-	batched, errs := parallel.Try(names, func(name string) (access.User, error) { return c.Admin.User(t.Context(), name) })
+	batched, errs := parallel.Try(names, func(name string) (access.User, error) {
+		return c.Admin.User(t.Context(), name)
+	})
 	c.must(errors.Join(errs...))
 	for i, name := range names {
 		single, err := c.Admin.User(t.Context(), name)
