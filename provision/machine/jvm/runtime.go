@@ -86,7 +86,7 @@ func (r Runtime) Remedy(minRelease int) string {
 	case r.fromHome:
 		return fmt.Sprintf("point JAVA_HOME in the service's environment to Java %d or newer, or remove it", minRelease)
 	case r.Absent():
-		return fmt.Sprintf("install Java %d or newer; unless java.install is false, `ops repair` does that", minRelease)
+		return fmt.Sprintf("install Java %d or newer, and link it as /usr/bin/java", minRelease)
 	}
 	const example = "for example with update-alternatives --config java"
 	return fmt.Sprintf("make Java %d or newer the machine's default, %s", minRelease, example)

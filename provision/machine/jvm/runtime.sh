@@ -48,14 +48,14 @@ executable() {
   as_user sh -c 'if [ -d "$1/" ]; then [ -x "$1$2" ]; else [ -x "$2" ]; fi' sh "/proc/$pid/root" "$(readlink -f -- "$1")"
 }
 
-# search DIRECTORIES sets $state, and $candidate to the first java that the service can execute, or otherwise to one that it cannot.
+# search DIRECTORIES sets $state, and $candidate to the first java that the service can execute, or otherwise to the first at all.
 search() {
   state=missing candidate= rest=$1:
   while [ -n "$rest" ]; do
     dir=${rest%%:*} rest=${rest#*:}
     if [ ! -f "$dir/java" ]; then continue; fi
-    state=inaccessible candidate=$dir/java
-    if executable "$candidate"; then state=found; return; fi
+    if executable "$dir/java"; then state=found candidate=$dir/java; return; fi
+    state=inaccessible candidate=${candidate:-$dir/java}
   done
 }
 
