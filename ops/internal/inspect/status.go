@@ -59,8 +59,6 @@ exit code. It omits the "listeners" and "cleaner" checks, which are too costly t
 			return err
 		}
 		defer s.Close()
-		guarded := make(chan error, 1) // the status changes nothing, so only its output waits for the cluster ID
-		go func() { guarded <- a.Guard(c.Context(), s) }()
 		a.NoteRunInProgress()
 		added, err := a.addedSession(c.Context(), s.Cluster)
 		if err != nil {
@@ -69,15 +67,13 @@ exit code. It omits the "listeners" and "cleaner" checks, which are too costly t
 		defer added.Close()
 		edits := a.UnappliedEdits(c.Context())
 		if watch {
-			if err := <-guarded; err != nil {
+			if err := a.Guard(c.Context(), s); err != nil {
 				return err
 			}
 			return a.watchStatus(c.Context(), s, added, edits, interval, *format)
 		}
-		traffic := status.SampleTraffic(c.Context(), s, status.TrafficSample)
-		found := a.collectStatus(c.Context(), s, added, verify.Options{})
-		found.Traffic = traffic()
-		if err := <-guarded; err != nil {
+		found, err := a.collectOnce(c.Context(), s, added)
+		if err != nil {
 			return err
 		}
 		return a.showStatus(c.Context(), s.Cluster, found, edits, *format)
@@ -95,6 +91,22 @@ func (a commands) addedSession(ctx context.Context, c inventory.Cluster) (status
 	}
 	s, err := opsconn.Open(ctx, declared, a.Connection())
 	return status.Added{Session: s, Machines: machines}, err
+}
+
+// collectOnce returns the status with a sample of the traffic. It changes nothing, so it compares the cluster ID
+// meanwhile. The sample starts after that, because its short timeout does not allow for a login.
+func (a commands) collectOnce(ctx context.Context, s *opsconn.Session, added status.Added) (status.Status, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	collected := make(chan status.Status, 1)
+	go func() { collected <- a.collectStatus(ctx, s, added, verify.Options{}) }()
+	if err := a.Guard(ctx, s); err != nil {
+		return status.Status{}, err
+	}
+	traffic := status.SampleTraffic(ctx, s, status.TrafficSample)
+	found := <-collected
+	found.Traffic = traffic()
+	return found, nil
 }
 
 // collectStatus returns the status of the cluster, including its unfinished procedures and the machines that they
