@@ -9,6 +9,7 @@ import (
 
 	"gopkg.in/yaml.v3"
 
+	"weir/infra/internal/catalog"
 	"weir/infra/stack"
 	"weir/infra/stack/stacktest"
 	"weir/provision/kafka"
@@ -39,8 +40,11 @@ func TestChanges_CoversEveryKey(t *testing.T) {
 	keysOf(reflect.TypeFor[stack.Config](), keys)
 	for key := range keys {
 		if rows[key].How == "" {
-			t.Errorf("%s has no row in stack.Changes: say what a change of it does to a cluster that runs", key)
+			t.Errorf("%s has no row; add one to keys.go of its component", key)
 		}
+	}
+	if got, want := len(catalog.Keys()), len(rows); got != want {
+		t.Errorf("got %d rows for %d keys, want one row for each key", got, want)
 	}
 	for key, row := range rows {
 		if !keys[key] {

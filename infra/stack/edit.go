@@ -11,6 +11,10 @@ import (
 // as zookeeper are kept.
 func (c Config) Sections() ([]byte, error) { return stackfile.Sections(config.Config(c)) }
 
+// AdoptedSections is like Sections, but renders only the zookeeper, kafka and users sections of a cluster that is being
+// adopted. It adds explanatory comments and an empty list of topics.
+func (c Config) AdoptedSections() ([]byte, error) { return stackfile.AdoptedSections(config.Config(c)) }
+
 // FileOf rebuilds a Pulumi.<stack>.yaml from the config that Pulumi records for each run, which is JSON with
 // encrypted secrets.
 func FileOf(config []byte, salt string) ([]byte, error) { return stackfile.FileOf(config, salt) }

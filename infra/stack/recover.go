@@ -3,6 +3,7 @@ package stack
 import (
 	"slices"
 
+	"weir/infra/internal/catalog"
 	kafkacomponent "weir/infra/internal/component/kafka"
 	"weir/infra/internal/component/topics"
 	"weir/infra/internal/component/users"
@@ -39,13 +40,15 @@ type Recovered struct {
 // exist; their addresses and ZooKeeper IDs are read from the others. Each problem names a machine and a fix. If
 // there are problems, no config is recovered.
 //
-// Settings that leave no trace on a machine cannot be recovered: java.install, os.skipChecks, adopt,
-// deleteData, include, topicRules, requireConfirmation, verify, kafka.receipt, kafka.balance, kafka.balanceTraffic, kafka.maxConcurrentRestarts, kafka.rebuildThrottle,
-// kafka.minHealthySeconds, the restart hooks, kafka.raiseLevels and kafka.release.
+// Settings that leave no trace on a machine cannot be recovered; see [UnrecoverableKeys].
 func Recover(all []Remains, lost []Machine) (Recovered, problem.List) {
 	found, problems := recovery.Recover(all, lost)
 	return recovered(found), problems
 }
+
+// UnrecoverableKeys returns a phrase that lists the keys that the user must set again after [Recover]. It omits the
+// connection settings, adopt, needsAllReplicas, unmonitored, and kafka.release, for which Recover adds a note.
+func UnrecoverableKeys() string { return catalog.UnrecoverableKeys() }
 
 func recovered(r survey.Recovered) Recovered {
 	return Recovered{Config(r.Config), r.Secrets, r.Reached, r.Lost, r.Notes}

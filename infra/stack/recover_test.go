@@ -42,8 +42,6 @@ func recoverableCluster(t *testing.T, file string) string {
 	cluster["ssh"] = map[string]any{"agent": true, "insecureIgnoreHostKey": true}
 	delete(cluster, "containers")
 	delete(cluster, "java")
-	delete(cluster, "requireConfirmation")
-	delete(cluster, "verify")
 	for _, m := range cluster["machines"].([]any) {
 		for _, key := range []string{"container", "sshAddress", "port", "user", "hostKey"} {
 			delete(m.(map[string]any), key)
@@ -165,11 +163,6 @@ func recovered(t *testing.T, found stack.Recovered, topics []stack.Topic) (stack
 func inventoryJSON(t *testing.T, c stack.Config) string {
 	t.Helper()
 	cluster := c.Inventory("/project")
-	if cluster.Kafka != nil {
-		cluster.Kafka.RebuildThrottle = ""
-		cluster.Kafka.NoReceipt, cluster.Kafka.MaxConcurrentRestarts = false, 0 // cannot be recovered from the machines
-		cluster.Kafka.MinHealthySeconds, cluster.Kafka.HookTimeoutSeconds, cluster.Kafka.BeforeRestart, cluster.Kafka.AfterRestart = 0, 0, "", ""
-	}
 	cluster.Machines = slices.Clone(cluster.Machines)
 	for i, m := range cluster.Machines {
 		cluster.Machines[i] = inventory.Machine{Name: m.Name, Address: m.Address}
@@ -215,6 +208,7 @@ func TestRecover_RoundTrip(t *testing.T) {
 	}
 
 	files["custom listeners"] = securedMachines
+	files["rare keys"] = rareKeys
 
 	root, tried := projectWithJobs(t), 0
 	for name, file := range files {
@@ -288,6 +282,8 @@ func checkRoundTrip(t *testing.T, root, cluster string) {
 	}
 	found.Config = withUsersOf(found.Config, before)
 	after, text := recovered(t, found, before.Topics)
+	checkRecoveredKeys(t, before, after)
+	clearUnrecoveredKeys(&before)
 	if a, b := inventoryJSON(t, before), inventoryJSON(t, after); a != b {
 		t.Errorf("it was\n%s\nand would be\n%s\nby\n%s", a, b, text)
 	}
@@ -308,8 +304,10 @@ func checkRoundTrip(t *testing.T, root, cluster string) {
 // withUsersOf returns c with the users that a cluster deployed from running would have.
 func withUsersOf(c, running stack.Config) stack.Config {
 	var rules []access.Rule
+	var quotas []access.Limits
 	passwords := map[string][]string{}
 	for _, u := range running.Inventory("/project").Users {
+		quotas = append(quotas, access.Limits{User: u.KafkaName(), Quotas: running.Users[u.Name].Quotas})
 		if u.Password {
 			passwords[u.Name] = access.Mechanisms()
 		}
@@ -317,7 +315,7 @@ func withUsersOf(c, running stack.Config) stack.Config {
 			rules = append(rules, access.Rule{Principal: access.Principal(u.KafkaName()), ACL: a})
 		}
 	}
-	return c.WithUsers(rules, passwords)
+	return c.WithUsers(rules, passwords).WithQuotas(quotas)
 }
 
 // three returns the files that ops up would leave on the machines of threeMachines, and its config.

@@ -14,15 +14,6 @@ import (
 	"weir/provision/release"
 )
 
-// Changes returns the effect of changing each key of the stack file.
-func Changes() config.Changes {
-	rows := config.Changes{}
-	for _, comp := range All() {
-		maps.Copy(rows, comp.Changes())
-	}
-	return rows
-}
-
 // Warnings returns the settings that are valid but probably a mistake.
 func Warnings(c config.Config) problem.List {
 	var w component.Warnings

@@ -19,8 +19,8 @@ import (
 
 // Component describes one part of the stack file.
 type Component interface {
-	// Changes returns the effect of changing each of the component's keys on a running cluster.
-	Changes() config.Changes
+	// Keys returns one row for each of the component's keys.
+	Keys() []config.Key
 	// Validate checks the component's keys and applies their defaults. It may rely on the defaults of the
 	// components that precede it in the catalog.
 	Validate(c *validate.Checker)

@@ -9,19 +9,22 @@
 //
 // # Adding a key
 //
-// A boolean setting of the brokers is a field of kafka.Inputs in provision/kafka/spec.go, which the stack file, the resource and
-// the spec all embed. Any other broker setting needs a field of the same name in kafka.Spec, in config.go and in
-// infra/provider/kafka.go; package carry copies it between them. In provision/kafka, use the field in settings.go, check it in
-// validate.go, and parse it back in Read, which recovery and adoption use.
+// These steps add a setting of the brokers. The other sections have the same layers.
 //
-// A job setting needs a field of the same name in config.go, infra/provider/job.go and provision/job/spec.go.
+//  1. Add a field of the same name to Kafka in this file, to KafkaArgs in infra/provider/kafka.go, and to Spec in
+//     provision/kafka/spec.go. Package carry copies it between them, and TestKeys_ReachTheProvider fails if it
+//     cannot. Tag the field in this file json:",omitempty". Do not use kafka.Inputs, which remains for compatibility.
+//  2. In provision/kafka, use the field, check it in validate.go, and parse it back in read.go, which recovery uses.
+//  3. Add its row to infra/internal/component/kafka/keys.go, with the effect of a change, its risks and whether it
+//     can be recovered. The reference, the review of a change and the message of ops stack recover are derived from
+//     that row. A key without a risk always needs review.
+//  4. Add a valid value other than the default to infra/stack/stacktest/change.go. Tests apply it, and compare the
+//     restarts and the recovery with the row.
+//  5. Run `make generate`, and regenerate docs/reference. Do that after any change to a key's comment too. The provider
+//     imports infra/weir, so generate a new input before you use it.
 //
-// A test changes every key to its value in infra/stack/stacktest. It expects the change to restart the brokers, unless the
-// component's changes.go under infra/internal/component declares otherwise. State the risks of a new key there too, and its
-// class in infra/internal/review/keys_test.go. A key without a risk always needs review.
-//
-// After any change to a key or its comment, run `make generate` and regenerate docs/reference. The inputs of
-// weir:index:Cluster are generated from these types. The provider imports infra/weir, so generate a new input before you use it.
+// Add the key to inventory.Kafka only if a command of ops needs it. If adoption reads it from an existing cluster, set
+// it in kafkaSection in ops/internal/draft/adopted.go. Package stackfile writes it without further changes.
 package config
 
 import (

@@ -1,64 +1,71 @@
 package review
 
 import (
+	"cmp"
 	"encoding/json"
 	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
+	"weir/infra/internal/catalog"
 	"weir/infra/internal/config"
 	"weir/infra/internal/schema"
 )
 
-// classes states the class of every key, in groups of the form "Type: key key". If a class has two parts, the first applies
-// when the value is raised, enabled or added, and the second to the opposite change.
-var classes = map[string][]string{
-	"harmless": {
-		"Config: include", "Machine: architecture rack", "Java: install", "OS: openFiles maxMapCount swappiness transparentHugePages",
-		"ZooKeeper: tickTime initLimit syncLimit heap",
-		"Kafka: heap controllerHeap overrides logLevels openFiles shutdownTimeoutSeconds maxConcurrentRestarts rebuildThrottle receipt balance balanceTraffic diskReserve", "Override: machines heap",
-		"Kafka: minHealthySeconds hookTimeoutSeconds",
-		"HDFS: nameNodeHeap dataNodeHeap", "Spark: master workers cores memory", "Connect: machines heap", "Connector: tasks", "Mirror: tasks",
-		"Backup: interval", "Monitoring: interval watchdog alerts", "Topic: needsAllReplicas", "Job: interval cores memory driverMemory",
+// specialClasses holds the keys whose class does not follow from their rows, in groups of the form "Type: key key".
+// Compare has its own rules for them, or they hold keys with further risks.
+var specialClasses = map[string][]string{
+	"access, data": {
+		"Config: machines zookeeper kafka hdfs spark connect backups monitoring jobs", "Connect: connectors mirrors",
 	},
-	"data": {
-		"Config: name requireConfirmation verify", "Machine: container replaces", "Containers: subnet memory basePort", "OS: skipChecks", "ZooKeeper: dataDir plain adopt",
-		"Kafka: mode chroot dataDir dataDirs controllerDataDir plain adopt startWaitSeconds", "Override: dataDirs", "HDFS: nameNode dataDirs", "Spark: checkpointDir",
-		"Mirror: groups", "Backup: keep machine", "Monitoring: prometheus retention", "Topic: name", "Job: machine",
-	},
-	"data, harmless":    {"Kafka: deleteData raiseLevels", "HDFS: deleteData", "Mirror: merge", "Topic: deleteData"},
-	"harmless, data":    {"Config: topics", "ZooKeeper: members", "Kafka: brokers controllers voters", "HDFS: dataNodes replication", "Monitoring: machines", "Topic: replicationFactor"},
+	// A new name removes one entry and adds another.
+	"data access":       {"Machine: name", "Connector: name", "Mirror: name", "Backup: name", "Job: name"},
+	"data":              {"Topic: name"},
 	"harmless, refused": {"Topic: partitions"},
-	"access": {
-		"Config: users defaultQuotas", "Machine: sshAddress port user hostKey",
-		"SSH: user port privateKeyFile passphraseFile agent config knownHosts insecureIgnoreHostKey jump", "Jump: address port user privateKeyFile hostKey jump",
-		"ZooKeeper: clientPort peerPort electionPort user configDir",
-		"Kafka: version port listeners externalListeners secrets tls security bind user configDir release plugins",
-		"Listener: name protocol port", "ExternalListener: name port advertised machines bootstrap authentication protocol bind",
-		"TLS: port brokersPort authority sign", "Security: port oauth", "OAuth: issuer jwksUrl audience principalClaim caCertificate tokenUrl scope audienceClaim requestAudience",
-		"Release: archive sha256", "Plugin: name maven archive sha256 exclude isolated",
-		"Connect: port plugins", "Connector: secrets read write", "MirrorSource: tls caCertificate user password mechanism certificate",
-		"Backup: accessKeyId instanceRole port", "Monitoring: alertmanager bind", "TopicRules: namePattern minReplicationFactor maxPartitions maxRetention exempt",
-		"User: authentication subject unmonitored write read groups streams acls quotas", "ACL: allow deny topics groups transactionalIds cluster hosts",
-		"Job: kind topic http jar class packages", "HTTP: port access",
-	},
-	"access, data":        {"Config: zookeeper kafka hdfs spark connect monitoring", "Connect: connectors mirrors", "Config: machines backups jobs"},
-	"access, data access": {"Mirror: topics", "Backup: topics"},
-	"data access": {
-		"Machine: name address", "MirrorSource: bootstrap", "Backup: name to exclude encryptionKeys", "Connector: name", "Mirror: name", "Job: name",
-	},
-	"unknown": {
-		"ZooKeeper: jvmOptions config", "Kafka: jvmOptions config controllerConfig beforeRestart afterRestart", "Override: jvmOptions config", "Spark: config",
-		"Connect: jvmOptions config", "Connector: class config", "Mirror: config", "Topic: config", "Job: args arguments config",
-	},
 	// These sections always exist, so only the keys below them can change.
 	"section": {"Config: ssh containers java os topicRules", "Mirror: from"},
 }
 
+// classOf returns the class that follows from a key's risks. If a class has two parts, the first applies when the
+// value is raised, enabled or added, and the second to the opposite change.
+func classOf(risks config.Risk) string {
+	has := func(risk config.Risk) bool { return risks&risk != 0 }
+	switch {
+	case has(config.Access) && has(config.Data):
+		return "data access"
+	case has(config.Access) && has(config.DataIfReduced):
+		return "access, data access"
+	case has(config.Access):
+		return "access"
+	case has(config.Data):
+		return "data"
+	case has(config.DataIfEnabled):
+		return "data, harmless"
+	case has(config.DataIfReduced):
+		return "harmless, data"
+	case has(config.Harmless):
+		return "harmless"
+	}
+	return "unknown"
+}
+
+// risksAt returns the risks of the key at a path, including the access risk that it inherits.
+func risksAt(rows config.Changes, path []reflect.StructField) (risks config.Risk) {
+	section := reflect.TypeFor[config.Config]()
+	for _, f := range path {
+		risks = risks&config.Access | rows[section.Name()+"."+f.Tag.Get("yaml")].Risks
+		section = f.Type
+		if k := section.Kind(); k == reflect.Pointer || k == reflect.Slice || k == reflect.Map {
+			section = section.Elem()
+		}
+	}
+	return risks
+}
+
 func TestCompare_ClassifiesEveryKey(t *testing.T) {
 	stated := map[string]string{}
-	for class, groups := range classes {
+	for class, groups := range specialClasses {
 		for _, group := range groups {
 			section, keys, _ := strings.Cut(group, ": ")
 			for key := range strings.FieldsSeq(keys) {
@@ -66,6 +73,7 @@ func TestCompare_ClassifiesEveryKey(t *testing.T) {
 			}
 		}
 	}
+	rows := catalog.Changes()
 	changed := map[string]bool{}
 	eachKey(reflect.TypeFor[config.Config](), nil, func(key string, path []reflect.StructField) {
 		changed[key] = true
@@ -74,8 +82,8 @@ func TestCompare_ClassifiesEveryKey(t *testing.T) {
 			low, high := withValue(path, false), withValue(path, true)
 			got = strings.Join(slices.Compact([]string{classify(low, high), classify(high, low)}), ", ")
 		}
-		if got != stated[key] {
-			t.Errorf("%s: got the class %q, but classes states %q; set its risks in the component's Changes, and list it in classes", key, got, stated[key])
+		if want := cmp.Or(stated[key], classOf(risksAt(rows, path))); got != want {
+			t.Errorf("%s: got the class %q, want %q", key, got, want)
 		}
 	})
 	var root struct {
@@ -92,7 +100,7 @@ func TestCompare_ClassifiesEveryKey(t *testing.T) {
 		}
 	}
 	if len(stated) > 0 {
-		t.Errorf("classes has keys that the schema does not: %v", stated)
+		t.Errorf("specialClasses has keys that the schema does not: %v", stated)
 	}
 }
 

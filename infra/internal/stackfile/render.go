@@ -32,6 +32,11 @@ func Sections(c config.Config) ([]byte, error) {
 			}
 		}
 	}
+	return indented(n)
+}
+
+// indented encodes a mapping as lines that go under weir:cluster.
+func indented(n *yaml.Node) ([]byte, error) {
 	var text bytes.Buffer
 	e := yaml.NewEncoder(&text)
 	e.SetIndent(2)
@@ -58,6 +63,12 @@ func toNode(v reflect.Value) *yaml.Node {
 		if whole := int64(value); float64(whole) == value { // YAML would print 1.048576e+06
 			return scalar(whole)
 		}
+	case map[string]string:
+		n := &yaml.Node{Kind: yaml.MappingNode, Style: yaml.FlowStyle}
+		for _, key := range slices.Sorted(maps.Keys(value)) {
+			n.Content = append(n.Content, scalar(key), scalar(value[key]))
+		}
+		return n
 	case config.Settings:
 		n := &yaml.Node{Kind: yaml.MappingNode}
 		for _, key := range slices.Sorted(maps.Keys(value)) {

@@ -70,7 +70,9 @@ func (r *Survey) mostCommon(at string, machines []string, values []any) any {
 	var shown []string
 	best := 0
 	for i, v := range values {
-		text := show(v)
+		// Equal sections print differently if they contain a pointer, so the first one represents the others.
+		values[i] = values[slices.IndexFunc(values, func(other any) bool { return reflect.DeepEqual(other, v) })]
+		text := show(values[i])
 		if machinesByValue[text] == nil {
 			shown = append(shown, text)
 		}

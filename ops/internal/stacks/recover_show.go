@@ -12,10 +12,6 @@ import (
 	"weir/provision/monitoring"
 )
 
-// unknownKeys lists the stack file keys that cannot be recovered from the machines.
-const unknownKeys = "java.install, os.skipChecks, include, topicRules, requireConfirmation, verify, every deleteData, and under kafka: receipt, balance, raiseLevels, " +
-	"maxConcurrentRestarts, rebuildThrottle, minHealthySeconds, beforeRestart, afterRestart, hookTimeoutSeconds, tls.authority and tls.sign"
-
 // showRecovered prints the recovered cluster, any notes, and the commands to run next.
 func (a commands) showRecovered(p drive.Project, found stack.Recovered) error {
 	config, err := a.ReadConfig(p)
@@ -52,7 +48,8 @@ func (a commands) showRecovered(p drive.Project, found stack.Recovered) error {
 	if off := disabledAlerts(config); len(off) > 0 {
 		printLine("- monitoring.alerts disables %s; remove any that were missing only because an earlier version of weir did not have them", strings.Join(off, ", "))
 	}
-	printLine("- these keys cannot be recovered from the machines, so set them again if you did not use the defaults: %s", unknownKeys)
+	printLine("- these keys cannot be recovered from the machines, so set them again if you did not use the defaults: %s",
+		stack.UnrecoverableKeys())
 	printLine("- manually created topics are included too; remove any that weir should not manage from the stack file")
 	fmt.Fprint(a.Console.Out, a.ExpandCommands(fmt.Sprintf("\nreview differences  `ops preview --stack %s`\nrebuild the state   `ops up --stack %[1]s`\n", a.Stack)))
 	return nil

@@ -33,24 +33,6 @@ var _ interface {
 // Configured reports whether the config declares a backup.
 func (Component) Configured(c config.Config) bool { return len(c.Backups) > 0 }
 
-// Changes implements [component.Component].
-func (Component) Changes() config.Changes {
-	return config.Changes{
-		"Config.backups":        {How: config.Live, Note: "the service starts or stops; stored objects always stay", Risks: config.DataIfReduced},
-		"Backup.topics":         {How: config.Live, Note: "a topic that no longer matches expires after `keep`"},
-		"Backup.exclude":        {How: config.Live, Note: "an excluded topic expires after `keep`"},
-		"Backup.encryptionKeys": {How: config.Live, Note: "the service restarts; stored objects are not encrypted again"},
-		"Backup.to":             {How: config.Live, Note: "an empty destination gets a new copy of all topics; the old one stays"},
-		"Backup.machine":        {How: config.Live, Note: "the service moves; a directory does not move with it"},
-	}.WithDefault(config.Change{How: config.Live, Note: "the service restarts", Risks: config.Restart}, config.Backup{}).
-		WithRisk(config.Restart, "Backup.topics", "Backup.to", "Backup.machine").
-		WithRisk(config.Data, "Backup.keep", "Backup.to", "Backup.machine").
-		WithRisk(config.Restart|config.Data|config.Access, "Backup.exclude", "Backup.encryptionKeys").
-		WithRisk(config.DataIfReduced, "Backup.topics").
-		WithRisk(config.Access, "Backup.topics", "Backup.to", "Backup.accessKeyId", "Backup.instanceRole", "Backup.port").
-		WithRisk(config.Harmless, "Backup.name", "Backup.interval")
-}
-
 // Secrets returns the secret access keys, which are named after their backups, and the encryption keys.
 func (Component) Secrets() component.Secrets {
 	return component.Secrets{

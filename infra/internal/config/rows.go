@@ -1,7 +1,5 @@
 package config
 
-import "reflect"
-
 // How classifies the effect of changing a key on a running cluster.
 type How string
 
@@ -51,25 +49,27 @@ const (
 // "ZooKeeper.clientPort".
 type Changes map[string]Change
 
-// WithDefault gives the same effect to all keys of the sections that have no row yet, and returns the table.
-func (rows Changes) WithDefault(change Change, sections ...any) Changes {
-	for _, section := range sections {
-		t := reflect.TypeOf(section)
-		for _, f := range Fields(t) {
-			if key := t.Name() + "." + f.Tag.Get("yaml"); rows[key] == (Change{}) {
-				rows[key] = change
-			}
-		}
-	}
-	return rows
-}
+// Recovery states whether ops stack recover reconstructs a key. A key that is not recovered includes the keys below it.
+type Recovery uint8
 
-// WithRisk adds a risk to the rows of the keys, and returns the table.
-func (rows Changes) WithRisk(risk Risk, keys ...string) Changes {
-	for _, key := range keys {
-		row := rows[key]
-		row.Risks |= risk
-		rows[key] = row
-	}
-	return rows
+// The possible results of recovering a key.
+const (
+	// Recovered keys are read from the machines or from the cluster.
+	Recovered Recovery = iota
+	// Lost keys leave no trace there. Recovery lists them, so that the user can set them again.
+	Lost
+	// Unlisted keys are neither recovered nor listed, for example because the command's flags supply them.
+	Unlisted
+)
+
+// Key is the row that describes one key of the stack file. The reference, the review of a change and the list of
+// unrecoverable keys are derived from it.
+type Key struct {
+	// Name consists of the section's type and the YAML name, such as "ZooKeeper.clientPort".
+	Name string
+	// How, Note and Risks are as in [Change].
+	How      How
+	Note     string
+	Risks    Risk
+	Recovery Recovery
 }
