@@ -133,7 +133,8 @@ func (t *tracker) line(line string) {
 		t.current, t.begun = n, time.Now()
 		t.watched.begin(t.steps[n])
 	case "without":
-		t.steps[n].Detail = leftOut + ": " + remote.Plain(reply.Clip(why))
+		t.steps[n].skipped = true
+		t.steps[n].Detail = "skipped: " + remote.Plain(reply.Clip(why))
 	case "done":
 		t.current = n + 1
 		t.watched.end()

@@ -371,13 +371,8 @@ echo cannot
 // run tries again.
 const skippedDir = "/run/weir/without"
 
-// leftOut is the step detail for an optional package that could not be installed.
-const leftOut = "skipped"
-
 // SkippedPackage reports whether a completed step could not install its optional package.
-func (s Step) SkippedPackage() bool {
-	return s.Kind == "package" && strings.HasPrefix(s.Detail, leftOut)
-}
+func (s Step) SkippedPackage() bool { return s.skipped }
 
 // orSkip wraps install so that a failure marks the package as skipped instead of failing the script.
 func (p Package) orSkip(install string) string {

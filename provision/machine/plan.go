@@ -100,6 +100,8 @@ type Step struct {
 	races bool
 	// waiting is true if a start check holds back the service that the step starts.
 	waiting bool
+	// skipped is true if the step has run, but could not install its optional package.
+	skipped bool
 }
 
 func (s Step) String() string {

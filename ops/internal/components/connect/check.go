@@ -80,7 +80,9 @@ func evaluate(cluster inventory.Cluster, v rest.View) (all []report.Finding) {
 		all = append(all, f.WithCause(v.Unhealthy[name], report.SomeMachine))
 	}
 	if len(all) == 0 && v.Err != nil {
-		return []report.Finding{report.UnitFinding(cluster, cluster.Connect.Workers[0], connect.Unit, "a list of connectors", "%v", v.Err)}
+		f := report.UnitFinding(cluster, cluster.Connect.Workers[0], connect.Unit, "a list of connectors", "%v", v.Err)
+		f.NamesMachine = len(cluster.Connect.Workers) == 1 // the error names the last worker that was tried
+		return []report.Finding{f}
 	}
 	for _, c := range v.Connectors {
 		if copiesRecords(c) && c.State == rest.Running && len(c.Tasks) == 0 {

@@ -110,7 +110,7 @@ func (r *Report) explains(f report.Finding) bool {
 
 // describe adds the machine to a finding that is about one machine and does not name it.
 func describe(f report.Finding) string {
-	if strings.Contains(f.Machine, ", ") || f.Machine == "" || strings.Contains(f.Found, " on "+f.Machine) {
+	if strings.Contains(f.Machine, ", ") || f.Machine == "" || f.NamesMachine {
 		return f.Found
 	}
 	return f.Machine + ": " + f.Found

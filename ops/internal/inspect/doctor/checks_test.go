@@ -111,3 +111,15 @@ func TestCauses_ListRebuildAfterFixesThatItNeeds(t *testing.T) {
 		t.Errorf("got %+v, want both findings, with the rebuild last", r.Findings)
 	}
 }
+
+func TestDescribe_AddsMachineUnlessFindingNamesIt(t *testing.T) {
+	for want, f := range map[string]report.Finding{
+		"a: no reply on a socket":   {Machine: "a", Found: "no reply on a socket"},
+		"controller 1 of a is late": {Machine: "a", Found: "controller 1 of a is late", NamesMachine: true},
+		"no leader":                 {Machine: "a, b", Found: "no leader"},
+	} {
+		if got := describe(f); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

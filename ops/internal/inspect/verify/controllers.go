@@ -61,6 +61,7 @@ func (c *checker) evalVoters(quorum *adminapi.Quorum) (all []report.Finding) {
 	for _, found := range view.CheckQuorum(declared) {
 		f := report.Finding{Machine: strings.Join(machines, ", "), Found: found.Subject + ": " + found.Found, Expected: found.Expected, Next: "`ops up`"}
 		_, machine, _ := strings.Cut(found.Subject, " on ")
+		f.NamesMachine = machine == f.Machine
 		if id, ok := voters[machine]; ok && view.Votes(id) { // it lags, and may be running but cut off
 			f.Next = report.Doctor
 		} else if ok {
@@ -97,7 +98,7 @@ func (c *checker) checkControllerData(ctx context.Context, k status.Kafka, state
 	if step := s.Damage(); step.Reason != "" {
 		all = append(all, report.Finding{
 			Machine: s.MachineOf(step.ID), Found: step.Reason, Expected: "a controller that survives an election and a restart",
-			Next: step.Remedy.String(), Cause: true, Persistent: true,
+			Next: step.Remedy.String(), Cause: true, Persistent: true, NamesMachine: true,
 		})
 	}
 	return all

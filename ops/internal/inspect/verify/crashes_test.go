@@ -104,3 +104,13 @@ func TestRun_RetryBetweenTwoCrashesFails(t *testing.T) {
 		}
 	})
 }
+
+// The check of the machines matches findings by their units, so that it reports a crash loop only once.
+func TestEvalMachine_NamesTheUnit(t *testing.T) {
+	c := article()
+	stopped := status.Service{Unit: c.Kafka.Unit, Component: inventory.KafkaService, Active: "failed"}
+	found := evalMachine(c, status.Machine{Name: "node1", Services: []status.Service{stopped}})
+	if len(found) != 1 || found[0].Unit == "" || found[0].Unit != stopped.Unit {
+		t.Errorf("got %+v, want one finding for the unit %q", found, stopped.Unit)
+	}
+}

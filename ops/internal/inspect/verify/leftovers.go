@@ -85,6 +85,8 @@ func evalLeftovers(c *checker, all []cluster.Leftover) (f []report.Finding) {
 			Topic: l.Topic, Machine: machines, Cause: true, Persistent: true, Next: hint.DirectRepair,
 			Found:    fmt.Sprintf("topic %s has %s=%s from a deleted topic on %s", machine.Printable(l.Topic), l.Key, status.Sanitize(l.Value), machines),
 			Expected: fmt.Sprintf("the broker default, %s, on every broker", status.Sanitize(l.Inherited)),
+
+			NamesMachine: true,
 		})
 	}
 	return f

@@ -49,9 +49,8 @@ func checkMachines(ctx context.Context, c *checker, r *recorder) {
 		wait = 0 // don't wait, because the check has already failed
 	}
 	for _, f := range c.settle(ctx, wait, poll(evalRestarts, true)) {
-		name, _, _ := strings.Cut(f.Found, " ")
-		alreadyReported := func(w report.Finding) bool { return w.Machine == f.Machine && strings.HasPrefix(w.Found, name) }
-		if name != "" && !slices.ContainsFunc(failures, alreadyReported) {
+		alreadyReported := func(w report.Finding) bool { return w.Machine == f.Machine && w.Unit == f.Unit }
+		if f.Unit != "" && !slices.ContainsFunc(failures, alreadyReported) {
 			r.fail(f)
 		}
 	}
@@ -110,6 +109,7 @@ func evalMachine(c inventory.Cluster, s status.Machine) (f []report.Finding) {
 		if !slices.ContainsFunc(catalog.Services(c, s.Name), func(known inventory.Service) bool { return known.Unit == job }) {
 			f = append(f, report.Finding{
 				Machine: s.Name, Found: job + " is installed but not declared in the stack file", Expected: "only declared jobs; this unit may be a stale copy of one",
+				Unit: job,
 				Next: "add the job to the stack file and run `ops up`, or stop it with " + report.SSHTo(declared, "systemctl disable --now "+job),
 			})
 		}
@@ -139,6 +139,7 @@ func evalRestarts(c inventory.Cluster, s status.Machine) (f []report.Finding) {
 		case u.Restarting():
 			f = append(f, report.Finding{
 				Machine: s.Name, Found: u.Unit + " " + unit.DescribeRestarts(u.Restarts, u.Age), Expected: "a service that keeps running", Next: report.LogOf(m, u.Unit),
+				Unit: u.Unit,
 			})
 		case u.Running() && u.Age > 0 && u.Age < unit.SteadyAfter:
 			f = append(f, report.Finding{Machine: s.Name})
@@ -177,6 +178,9 @@ func evalUnit(m inventory.Machine, u status.Service) (f []report.Finding) {
 			Machine: m.Name, Found: fmt.Sprintf("%s is %s and will not start at boot", u.Unit, u.Enabled), Expected: "enabled", Next: report.Repair,
 		})
 	}
+	for i := range f {
+		f[i].Unit = u.Unit
+	}
 	return f
 }
 
@@ -197,6 +201,6 @@ func evalPort(c inventory.Cluster, s status.Machine, u status.Service, port int)
 	m, _ := c.Machine(s.Name)
 	return []report.Finding{{
 		Machine: s.Name, Found: fmt.Sprintf("%s is running but not listening on port %d", u.Unit, port),
-		Expected: fmt.Sprintf("a listener on port %d", port), Next: report.LogOf(m, u.Unit),
+		Expected: fmt.Sprintf("a listener on port %d", port), Next: report.LogOf(m, u.Unit), Unit: u.Unit,
 	}}
 }

@@ -19,6 +19,7 @@ func evalTieredStorage(s settings) (f []report.Finding) {
 			f = append(f, report.Finding{
 				Topic: topic, Machine: machines, Found: fmt.Sprintf("topic %s uses tiered storage, which is disabled on %s, so its offloaded records are unreadable", topic, machines),
 				Expected: kafka.TieredStorageKey + "=true on every broker", Next: "restore the plugin and its settings, and run `ops up` (docs/plugins.md#tiered-storage)",
+				NamesMachine: true,
 			})
 		}
 	}

@@ -90,15 +90,26 @@ func TestReport_UnreachableMachineCountsAsDrift(t *testing.T) {
 }
 
 func TestWriteText_ExplainsDriftThatUpCannotFix(t *testing.T) {
-	for _, c := range []struct{ found, expected, want string }{
-		{"2 replicas", "3", "to correct the drift, run `ops repair --revert-topics --stack prod`\n"},
-		{"5 partitions", "2", "run `ops repair --revert-topics --stack prod`; first declare 5 partitions for topic clicks in the stack file"},
-		{"2 partitions", "5", "to correct the drift, run `ops repair --revert-topics --stack prod`\n"},
-		{"7200000", "3600000", "to correct the drift, run `ops repair --revert-topics --stack prod`\n"},
-		{"gone", "the topic to exist", "to correct the drift, run `ops repair --stack prod`\n"},
-		{"could not be inspected: timeout", "a response from a broker", "to correct the drift, run `ops repair --stack prod`\n"},
+	const (
+		repair = "to correct the drift, run `ops repair --stack prod`\n"
+		revert = "to correct the drift, run `ops repair --revert-topics --stack prod`\n"
+	)
+	changed := func(partitions, applied int) event.Resource { // the hint must not depend on the wording
+		const outputs = `{"partitions": %d, "applied": {"partitions": %d},
+			"drift": {"clicks": [{"kind": "topic", "found": "other", "expected": "applied"}]}}`
+		return resource(t, "Topic", "clicks", fmt.Sprintf(outputs, partitions, applied))
+	}
+	for _, c := range []struct {
+		topic event.Resource
+		want  string
+	}{
+		{changed(2, 2), revert},
+		{changed(5, 2), "run `ops repair --revert-topics --stack prod`; first declare 5 partitions for topic clicks in the stack file"},
+		{changed(2, 5), revert},
+		{event.Resource{Type: "Topic", Name: "clicks", Gone: true}, repair},
+		{resource(t, "Topic", "clicks", `{"unreachable": "timeout"}`), repair},
 	} {
-		r, err := New("prod", []event.Resource{resource(t, "Topic", "clicks", fmt.Sprintf(`{"drift": {"cluster": [{"kind": "topic", "target": "clicks", "found": %q, "expected": %q}]}}`, c.found, c.expected))})
+		r, err := New("prod", []event.Resource{c.topic})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -24,6 +24,8 @@ type Report struct {
 	Machines []Machine `json:"machines"`
 	// Cluster lists the differences that are not specific to a machine, such as those in topics.
 	Cluster []Difference `json:"cluster"`
+
+	grown []grownTopic
 }
 
 // Machine lists the differences found on one machine.
@@ -47,6 +49,9 @@ type Difference struct {
 	Expected string `json:"expected"`
 	// Diff is a unified diff of the text, as printed by diff -u.
 	Diff string `json:"diff,omitempty"`
+
+	// needsRevert is true for a manual change of a topic, which a plain repair keeps.
+	needsRevert bool
 }
 
 // outputs holds the resource outputs that this package reads, across all resource types.
@@ -59,6 +64,11 @@ type outputs struct {
 	} `json:"machines"`
 	Unreachable string                  `json:"unreachable"`
 	Drift       map[string][]Difference `json:"drift"`
+	// Partitions is a topic's observed partition count, and Applied holds the count of the last update.
+	Partitions int `json:"partitions"`
+	Applied    *struct {
+		Partitions int `json:"partitions"`
+	} `json:"applied"`
 }
 
 // Right, User, Quota and Setting are the kinds of unmanaged objects in a cluster. The other constants are the
@@ -122,6 +132,13 @@ func New(stack string, resources []event.Resource, others ...Difference) (Report
 type builder struct {
 	machines map[string]*Machine
 	cluster  []Difference
+	grown    []grownTopic
+}
+
+// grownTopic is a topic that has more partitions than the last update applied.
+type grownTopic struct {
+	name       string
+	partitions int
 }
 
 func (b *builder) machine(name string) *Machine {
@@ -162,9 +179,6 @@ func (b *builder) container(r event.Resource, out outputs) {
 	}
 }
 
-// These mark the differences of a resource that could not be compared with its applied state.
-const foundGone, expectedResponse = "gone", "a response from a broker"
-
 // addClusterResource adds a topic or a user, which does not belong to any machine.
 func (b *builder) addClusterResource(r event.Resource, out outputs) {
 	kind := strings.ToLower(r.Type)
@@ -173,15 +187,19 @@ func (b *builder) addClusterResource(r event.Resource, out outputs) {
 	}
 	switch {
 	case r.Gone:
-		add(foundGone, "the "+kind+" to exist")
+		add("gone", "the "+kind+" to exist")
 	case out.Unreachable != "":
-		add("could not be inspected: "+out.Unreachable, expectedResponse)
+		add("could not be inspected: "+out.Unreachable, "a response from a broker")
 	}
 	for _, list := range out.Drift {
 		for _, d := range list {
 			d.Component, d.Target = kind+"s", r.Name
+			d.needsRevert = r.Type == "Topic"
 			b.cluster = append(b.cluster, d)
 		}
+	}
+	if len(out.Drift) > 0 && out.Applied != nil && out.Partitions > out.Applied.Partitions {
+		b.grown = append(b.grown, grownTopic{name: r.Name, partitions: out.Partitions})
 	}
 }
 
@@ -208,7 +226,7 @@ func (b *builder) component(r event.Resource, out outputs) {
 }
 
 func (b *builder) report(stack string) Report {
-	r := Report{Stack: stack, Machines: []Machine{}, Cluster: b.cluster, Drifted: len(b.cluster) > 0}
+	r := Report{Stack: stack, Machines: []Machine{}, Cluster: b.cluster, Drifted: len(b.cluster) > 0, grown: b.grown}
 	for _, m := range b.machines {
 		r.Machines = append(r.Machines, *m)
 		r.Drifted = r.Drifted || m.Unreachable != "" || len(m.Differences) > 0

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strconv"
 	"strings"
 
 	"weir/ops/internal/ui/table"
@@ -63,11 +62,6 @@ func diffLine(line string, style table.Style) string {
 	return style.Faint(text)
 }
 
-// needsRevert reports whether a difference is a manual change of a topic, which a plain repair keeps.
-func needsRevert(d Difference) bool {
-	return d.Kind == "topic" && d.Found != foundGone && d.Expected != expectedResponse
-}
-
 // summaryLine returns the last line of the report.
 func summaryLine(r Report, style table.Style) string {
 	unreachable := 0
@@ -78,16 +72,15 @@ func summaryLine(r Report, style table.Style) string {
 	}
 	name := "stack " + table.Clean(r.Stack)
 	hint := "to correct the drift, run `ops repair --stack " + table.Clean(r.Stack) + "`"
-	if slices.ContainsFunc(r.Cluster, needsRevert) {
+	if slices.ContainsFunc(r.Cluster, func(d Difference) bool { return d.needsRevert }) {
 		hint = "to correct the drift, run `ops repair --revert-topics --stack " + table.Clean(r.Stack) + "`"
 	}
 	if r.hasWrongMount() {
 		hint = "mount the data disks first (" + mount.Manual + "); then, " + hint
 	}
-	for _, d := range r.Cluster {
-		if text, ok := strings.CutSuffix(d.Found, " partitions"); ok && d.Kind == "topic" && greater(text, d.Expected) {
-			hint += fmt.Sprintf("; first declare %s partitions for topic %s in the stack file and run `ops up`, because Kafka cannot remove partitions", text, table.Clean(d.Target))
-		}
+	for _, topic := range r.grown {
+		hint += fmt.Sprintf("; first declare %d partitions for topic %s in the stack file and run `ops up`, because Kafka cannot remove partitions",
+			topic.partitions, table.Clean(topic.name))
 	}
 	undeclared, stay := 0, []string{}
 	for _, one := range []struct{ expected, text string }{
@@ -123,12 +116,4 @@ func (r Report) hasWrongMount() bool {
 	return slices.ContainsFunc(r.Machines, func(m Machine) bool {
 		return slices.ContainsFunc(m.Differences, func(d Difference) bool { return mount.IsExpectation(d.Expected) })
 	})
-}
-
-// greater reports whether the first number is greater than the second. It returns false if either is not an
-// integer.
-func greater(text, than string) bool {
-	n, err := strconv.Atoi(text)
-	least, err2 := strconv.Atoi(than)
-	return err == nil && err2 == nil && n > least
 }

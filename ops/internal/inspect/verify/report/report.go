@@ -106,6 +106,10 @@ type Finding struct {
 	Kind Kind `json:"-"`
 	// Topic is the affected topic, if any.
 	Topic string `json:"-"`
+	// Unit is set for a finding about the state of one systemd unit on Machine.
+	Unit string `json:"-"`
+	// NamesMachine is true if Found already says which machine is affected.
+	NamesMachine bool `json:"-"`
 	// Late identifies what timed out, if the finding is only a timeout.
 	Late Party `json:"-"`
 	// To is the target machine of a failed connection, if it differs from Machine.
