@@ -54,6 +54,8 @@ type Admin struct {
 	// sentinel names a topic that existed in the last listing of all topics. A starting broker reports every topic as
 	// unknown, so that result is conclusive only in a response that also has an existing topic.
 	sentinel atomic.Pointer[string]
+	// lastSource is the source of the last view, or nil; see [Admin.readAhead].
+	lastSource atomic.Pointer[source]
 
 	mu     sync.Mutex
 	client sarama.Client
@@ -176,11 +178,14 @@ func (a *Admin) try(ctx context.Context, op func(sarama.Client, sarama.ClusterAd
 	done := make(chan error, 1)
 	go func() {
 		var err error
-		if admin == nil {
-			client, admin, err = a.connect(ctx)
+		if admin != nil {
+			done <- op(client, admin)
+			return
 		}
+		a.lastSource.Store(nil) // it may be the broker whose connection has failed
+		client, admin, err = a.connect(ctx)
 		if err == nil {
-			err = op(client, admin)
+			err = op(newClient{client}, admin)
 		}
 		done <- err
 	}()

@@ -1,12 +1,14 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/IBM/sarama"
 
@@ -37,11 +39,25 @@ func (a *Admin) View(ctx context.Context) (View, error) {
 // view fetches a View without coalescing concurrent calls.
 func (a *Admin) view(ctx context.Context) (View, error) {
 	return query(ctx, a, "fetching cluster metadata", func(client sarama.Client, admin sarama.ClusterAdmin) (View, error) {
-		b, resp, err := a.metadata(client, admin)
+		ahead := a.readAhead(ctx, a.lastSource.Swap(nil))
+		defer ahead.cancel()
+		if err := refreshUnlessNew(client); err != nil {
+			return View{}, err
+		}
+		if b := a.confirm(client, ahead); b != nil {
+			a.lastSource.Store(ahead.source)
+			return a.reader().Read(ctx, b, ahead.view, EligibleLeaders)
+		}
+		began := time.Now()
+		b, resp, err := a.firstMetadata(client, admin)
 		if err != nil {
 			return View{}, err
 		}
-		return a.completeView(ctx, b, resp, true)
+		v, err := a.completeView(ctx, b, resp, true)
+		if err == nil && time.Since(began) < timeout.Scaled(ctx, aheadTimeout) {
+			a.rememberSource(b, v)
+		}
+		return v, err
 	})
 }
 
@@ -49,22 +65,35 @@ func (a *Admin) view(ctx context.Context) (View, error) {
 func (a *Admin) completeView(ctx context.Context, b *sarama.Broker, resp *sarama.MetadataResponse, withQuorum bool) (View, error) {
 	v := ViewOf(resp)
 	v.Partial = a.restricted
-	err := v.Err()
-	if err == nil && withQuorum && !a.restricted {
-		err = a.fetchQuorum(ctx, b.Addr(), &v)
-	}
-	if err != nil {
+	if err := v.Err(); err != nil {
 		return v, err
 	}
-	return a.reader().Read(ctx, b, v, allParts)
+	var complete View
+	var quorumErr, readErr error
+	var wg sync.WaitGroup
+	withoutQuorum := v
+	wg.Go(func() { complete, readErr = a.reader().Read(ctx, b, withoutQuorum, allParts) })
+	if withQuorum && !a.restricted {
+		quorumErr = a.fetchQuorum(ctx, b.Addr(), &v)
+	}
+	wg.Wait()
+	complete.Controller, complete.Quorum = v.Controller, v.Quorum
+	return complete, cmp.Or(quorumErr, readErr)
 }
 
 // metadata returns the first usable metadata response and the broker that sent it. It skips brokers that are
 // still starting and have no metadata yet.
 func (a *Admin) metadata(client sarama.Client, admin sarama.ClusterAdmin) (*sarama.Broker, *sarama.MetadataResponse, error) {
-	if err := refresh(client); err != nil {
+	if err := refreshUnlessNew(client); err != nil {
 		return nil, nil, err
 	}
+	return a.firstMetadata(client, admin)
+}
+
+// firstMetadata is like metadata for a client that has just been refreshed.
+func (a *Admin) firstMetadata(
+	client sarama.Client, admin sarama.ClusterAdmin,
+) (*sarama.Broker, *sarama.MetadataResponse, error) {
 	brokers := client.Brokers()
 	if controller, err := client.Controller(); err == nil {
 		brokers = append([]*sarama.Broker{controller}, brokers...)
@@ -137,6 +166,16 @@ func refresh(client sarama.Client) error {
 		return nil
 	}
 	return err
+}
+
+// newClient is a client during the call that has connected it, and has thereby fetched the metadata.
+type newClient struct{ sarama.Client }
+
+func refreshUnlessNew(client sarama.Client) error {
+	if _, isNew := client.(newClient); isNew {
+		return nil
+	}
+	return refresh(client)
 }
 
 // ViewOf builds a View from a metadata response. Every [Part] is unknown until a [Reader] has read it.

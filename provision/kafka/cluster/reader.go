@@ -65,17 +65,29 @@ func (r Reader) Read(ctx context.Context, b *sarama.Broker, v View, parts Part) 
 
 // readSettings reads the demotions and the settings of all topics in one request.
 func (r Reader) readSettings(b *sarama.Broker, v *View, parts Part) error {
+	results, err := adminapi.Settings(b, settingsQueries(v.TopicNames(), parts)...)
+	if err != nil {
+		return err
+	}
+	return r.setSettings(v, parts, results)
+}
+
+func settingsQueries(topics []string, parts Part) []adminapi.ConfigQuery {
 	var queries []adminapi.ConfigQuery
 	if parts&Demotions != 0 {
 		queries = append(queries, adminapi.ConfigQuery{Subject: adminapi.AllBrokers()})
 	}
 	if parts&TopicSettings != 0 {
-		for _, topic := range v.TopicNames() {
+		for _, topic := range topics {
 			queries = append(queries, adminapi.ConfigQuery{Subject: adminapi.Topic(topic), Names: []string{kafka.MinISRKey, adminapi.FollowerReplicas}})
 		}
 	}
-	results, err := adminapi.Settings(b, queries...)
-	if err == nil && parts&Demotions != 0 {
+	return queries
+}
+
+// setSettings adds the results of [settingsQueries] to v.
+func (r Reader) setSettings(v *View, parts Part, results []adminapi.ConfigResult) (err error) {
+	if parts&Demotions != 0 {
 		err, results = r.setDemotions(v, results[0]), results[1:]
 	}
 	if err == nil && parts&TopicSettings != 0 {
