@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"weir/ops/internal/drive"
@@ -113,9 +114,11 @@ func (a *App) Unfinished(ctx context.Context, s *opsconn.Session) procedure.Obse
 // queryFacts adds the quorum, the reassignments, the restores and the rebuilds to f. It omits facts that the cluster does not report.
 func queryFacts(ctx context.Context, s *opsconn.Session, f *procedure.Facts) {
 	if f.Quorum = s.Quorum(ctx).Quorum; s.RequireFeature(opsconn.AdminFeatures) == nil && (f.Quorum != nil || !s.IsKRaft()) {
-		f.Reassignments, _ = s.Reassignments(ctx)
+		var wg sync.WaitGroup
+		defer wg.Wait()
+		wg.Go(func() { f.Reassignments, _ = s.Reassignments(ctx) })
 		if view, err := s.AnyMetadata(ctx); err == nil && len(view.Brokers) > 0 {
-			f.Restoring, _ = s.Restoring(ctx, view.AnyBroker(-1), view.TopicNames())
+			wg.Go(func() { f.Restoring, _ = s.Restoring(ctx, view.AnyBroker(-1), view.TopicNames()) })
 			f.Rebuilds, _ = s.Rebuilds(ctx, view.AnyBroker(-1), view.TopicNames())
 		}
 	}

@@ -184,7 +184,12 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 		defer brokers.Close()
 		brokers.Inspection.Unscanned = f.unscanned
 	}
+	earlier := rollcmd.History{UpdatedSince: func(since time.Time) bool { return a.UpdatedSince(ctx, since) }}
+	rolls := a.Rolls(s)
+	var reading sync.WaitGroup
+	reading.Go(func() { earlier.Record = rolls.Read(ctx) })
 	unfinished := a.Unfinished(ctx, s)
+	reading.Wait()
 	// The plan shows which rolling restart is resumed.
 	unfinished.Unfinished = slices.DeleteFunc(unfinished.Unfinished, func(u procedure.Unfinished) bool { return u.Kind == procedure.RollingRestart })
 	a.NoteUnfinished(unfinished)
@@ -196,11 +201,10 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 			return a.LogRun(ctx, logs, name, func(l *runlog.Log) error {
 				log = l
 				log.AddSecrets(s.Cluster.Secrets()...)
-				return a.runRoll(ctx, s, plan, f, nil, log)
+				return a.runRoll(ctx, s, plan, f, nil, log, inForeground)
 			})
 		}
 	}
-	earlier := rollcmd.History{Record: a.Rolls(s).Read(ctx), UpdatedSince: func(since time.Time) bool { return a.UpdatedSince(ctx, since) }}
 	plan, err := rollcmd.Prepare(ctx, s, brokers, f.Options, earlier, a.Console.Now())
 	var rejected rollcmd.Rejected
 	if errors.As(err, &rejected) {
@@ -234,10 +238,12 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 		log = l
 		log.AddSecrets(s.Cluster.Secrets()...)
 		if brokers == nil {
-			return a.runRoll(ctx, s, plan, f, nil, log)
+			return a.runRoll(ctx, s, plan, f, nil, log, inForeground)
 		}
+		var recording sync.WaitGroup // the canary's final read does not wait for the record
+		defer recording.Wait()
 		return a.WithReceipt(ctx, s.Cluster.Kafka, brokers.Admin, nil, log, a.Println, func(w *probe.Probe) error {
-			return a.runRoll(ctx, s, plan, f, w, log)
+			return a.runRoll(ctx, s, plan, f, w, log, recording.Go)
 		})
 	})
 }
@@ -300,7 +306,13 @@ func (a commands) confirmRoll(plan rollcmd.Plan, yes bool) error {
 	return err
 }
 
-func (a commands) runRoll(ctx context.Context, s *opsconn.Session, plan rollcmd.Plan, f rollFlags, w fleet.Canary, log *runlog.Log) error {
+func inForeground(do func()) { do() }
+
+// runRoll executes a plan. finish receives the function that records its completion, and must call it.
+func (a commands) runRoll(
+	ctx context.Context, s *opsconn.Session, plan rollcmd.Plan, f rollFlags, w fleet.Canary, log *runlog.Log,
+	finish func(func()),
+) error {
 	machines := newFleet(a.App)
 	progress := a.Console.NewProgress()
 	defer progress.StartHeartbeat("checking the servers")()
@@ -330,7 +342,8 @@ func (a commands) runRoll(ctx context.Context, s *opsconn.Session, plan rollcmd.
 	f.StartContainer = stack.StartStopped
 	err := rollcmd.Run(ctx, machines, s, plan, f.Options, observers)
 	if err == nil && len(begun) > 0 {
-		save(a.Rolls(s).Finish)
+		rolls := a.Rolls(s)
+		finish(func() { save(rolls.Finish) })
 	}
 	for _, failed := range runlog.Failures(err) {
 		log.Write(runlog.Entry{Failure: &failed})

@@ -22,6 +22,9 @@ type Trace struct {
 	// of the current call.
 	mayChange          bool
 	pending, unplanned []string
+	// inCanStop is true during that check, and overlapping holds its events of the kind overlappingScript.
+	inCanStop   bool
+	overlapping []event
 }
 
 // reads lists the prefixes of the requests and scripts that change nothing. Any other counts as a change. For ZooKeeper, only
@@ -63,6 +66,22 @@ func (t *Trace) poll(ctx context.Context, a fleet.Around, check func() error, ma
 	})
 }
 
+// overlappingScript runs concurrently with the requests of CanStop.
+const overlappingScript = "inspect the broker's data directories"
+
+// canStop calls that check, and lists overlappingScript after its other events, so that the trace is deterministic.
+func (t *Trace) canStop(ctx context.Context, g fleet.Restarter, machine string) error {
+	t.mu.Lock()
+	t.inCanStop = true
+	t.mu.Unlock()
+	err := g.CanStop(ctx, machine)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.events = append(t.events, t.overlapping...)
+	t.inCanStop, t.overlapping = false, nil
+	return err
+}
+
 // event is a request or script. Consecutive events of one kind on different machines are merged, because they
 // may be concurrent.
 type event struct {
@@ -76,6 +95,10 @@ func (t *Trace) add(what, machine string) {
 	isRead := func(prefix string) bool { return strings.HasPrefix(strings.TrimPrefix(what, "controller "), prefix) }
 	if !t.mayChange && !slices.ContainsFunc(reads, isRead) {
 		t.pending = append(t.pending, what)
+	}
+	if t.inCanStop && what == overlappingScript {
+		t.overlapping = append(t.overlapping, event{what, []string{machine}})
+		return
 	}
 	if machine == "" {
 		t.events = append(t.events, event{what: what})
@@ -138,7 +161,7 @@ func (t *Trace) Restart(ctx context.Context, g fleet.Restarter, machines ...stri
 	t.Returned("Order", err, batches)
 	for _, m := range machines {
 		t.Returned("CheckData "+m, g.CheckData(ctx, []string{m}))
-		t.Returned("MayStop "+m, t.poll(ctx, a.CanStop, func() error { return g.CanStop(ctx, m) }, m))
+		t.Returned("MayStop "+m, t.poll(ctx, a.CanStop, func() error { return t.canStop(ctx, g, m) }, m))
 		t.Returned("IsBack "+m, t.poll(ctx, a.Rejoined, func() error { return g.CheckRejoined(ctx, m) }, m))
 	}
 	if a.RestoreLeaders != nil {

@@ -4,6 +4,7 @@
 package parallel
 
 import (
+	"cmp"
 	"errors"
 	"sync"
 )
@@ -16,6 +17,11 @@ func Map[T, R any](items []T, do func(T) R) []R {
 
 // Each calls do concurrently for all items and joins the errors in item order.
 func Each[T any](items []T, do func(T) error) error { return errors.Join(Map(items, do)...) }
+
+// Do calls the functions concurrently, waits for all of them, and returns the first error in argument order.
+func Do(functions ...func() error) error {
+	return cmp.Or(Map(functions, func(f func() error) error { return f() })...)
+}
 
 // Try calls do concurrently for all items and returns the results and the errors in item order.
 func Try[T, R any](items []T, do func(T) (R, error)) ([]R, []error) {

@@ -78,6 +78,11 @@ func (b *Brokers) Close() error { return b.Admin.Close() }
 // CanStop extends the standard gate. It also waits for reassignments to finish, because they copy data from the
 // brokers, and for the broker to finish log recovery, which a restart would begin again.
 func (b *Brokers) CanStop(ctx context.Context, machine string) error {
+	return b.CanStopAfter(ctx, machine, func() error { return b.checkIdle(ctx, machine) })
+}
+
+// checkIdle is the part of CanStop that extends the standard gate.
+func (b *Brokers) checkIdle(ctx context.Context, machine string) error {
 	if err := b.Settled(ctx); err != nil {
 		return err
 	}
@@ -91,7 +96,7 @@ func (b *Brokers) CanStop(ctx context.Context, machine string) error {
 			return fmt.Errorf("the broker is still loading its logs: %s", p.Recovering())
 		}
 	}
-	return b.Roll.CanStop(ctx, machine)
+	return nil
 }
 
 // Settled returns an error while a reassignment or controller election is in progress.

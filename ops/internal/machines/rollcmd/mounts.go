@@ -21,14 +21,6 @@ func checkMounts(ctx context.Context, s *opsconn.Session, machines ...string) er
 	})
 }
 
-// requireMounts blocks the part if a disk is missing on one of its machines, and checks each machine again before it stops.
-func (p *Part) requireMounts(ctx context.Context, s *opsconn.Session) {
-	p.guard = mountGuard{p.guard, s}
-	if err := checkMounts(ctx, s, p.pending()...); err != nil {
-		p.block(err)
-	}
-}
-
 // mountGuard checks the mounts at the gate before a restart, which waits while they are unknown.
 type mountGuard struct {
 	fleet.Restarter

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"weir/ops/internal/machines/rollcmd/record"
@@ -227,12 +228,20 @@ func Prepare(ctx context.Context, s *opsconn.Session, brokers *Brokers, o Option
 		if err := p.inspect(ctx, s, &part, all, o, earlier, now); err != nil {
 			return p, err
 		}
+		var unsettled error
+		var wg sync.WaitGroup
 		if hasBrokers && len(part.Order) > 0 && len(part.unreachable) == 0 {
-			if err := brokers.Settled(ctx); err != nil {
-				part.Hindrance = err.Error()
-			}
+			wg.Go(func() { unsettled = brokers.Settled(ctx) })
 		}
-		part.requireMounts(ctx, s)
+		unmounted := checkMounts(ctx, s, part.pending()...)
+		wg.Wait()
+		if unsettled != nil {
+			part.Hindrance = unsettled.Error()
+		}
+		if unmounted != nil {
+			part.block(unmounted)
+		}
+		part.guard = mountGuard{part.guard, s}
 		p.Parts = append(p.Parts, part)
 	}
 	return p, nil

@@ -74,7 +74,13 @@ type Result struct {
 // Kafka creates a topic's znode before its directories, and renames them before it deletes the znode. A directory that is listed both
 // before and after its znode is found missing therefore belongs to no creation or deletion in progress.
 func Find(ctx context.Context, admin *cluster.Admin) (Result, error) {
+	return FindWith(ctx, admin, func([]string) {})
+}
+
+// FindWith is like [Find], and passes [Result.Ensemble] to a function before it queries that ensemble.
+func FindWith(ctx context.Context, admin *cluster.Admin, onEnsemble func(addresses []string)) (Result, error) {
 	first := list(ctx, admin)
+	onEnsemble(first.ensemble.ZooKeeper)
 	r := Result{Ensemble: first.ensemble.ZooKeeper}
 	suspects, err := first.orphans(ctx)
 	if err != nil || len(suspects) == 0 {

@@ -17,6 +17,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/message/hint"
+	"weir/provision/remote/parallel"
 )
 
 // Conditions describes the gates for display in a plan.
@@ -63,10 +64,35 @@ func (r Roll) holdMinISR(ctx context.Context) error {
 // unless the quorum needs its vote or it is cut off, because the change may be what repairs it. If no broker responds at all, stopping one is also
 // harmless, but that cannot be decided for a single machine, so the error is returned.
 func (r Roll) CanStop(ctx context.Context, machine string) error {
+	return r.CanStopAfter(ctx, machine, func() error { return nil })
+}
+
+// CanStopAfter is like [Roll.CanStop] with a further check, which ends before the partitions are checked. Its error
+// takes precedence.
+func (r Roll) CanStopAfter(ctx context.Context, machine string, check func() error) error {
 	r.TrackCatchUp(ctx)
-	if err := r.checkPeers(ctx, machine); err != nil { // first, because it can take seconds, which would outdate the view
+	checkPeers := func() error { return r.checkPeers(ctx, machine) }
+	// These come first, because they can take seconds, which would outdate the view.
+	if err := parallel.Do(check, checkPeers); err != nil {
 		return err
 	}
+	checkCluster := func() error { return r.checkCluster(ctx, machine) }
+	if !r.Declares(machine) {
+		return checkCluster()
+	}
+	var keepsData bool
+	inspectDisk := func() (err error) {
+		keepsData, err = r.losses().KeepsData(ctx, machine)
+		return err
+	}
+	if err := parallel.Do(checkCluster, inspectDisk); err != nil || keepsData {
+		return err
+	}
+	return r.losses().MayRestart(ctx, machine)
+}
+
+// checkCluster is the part of CanStop that checks the partitions and the quorum.
+func (r Roll) checkCluster(ctx context.Context, machine string) error {
 	v, err := r.Admin.View(ctx)
 	if err != nil {
 		return err
@@ -86,13 +112,8 @@ func (r Roll) CanStop(ctx context.Context, machine string) error {
 	if err := r.checkStaticAllowed(ctx, v, machine); err != nil {
 		return err
 	}
-	if _, err := r.checkConversion(ctx, v); err != nil {
-		return err
-	}
-	if r.Declares(machine) {
-		return r.losses().MayRestart(ctx, machine)
-	}
-	return nil
+	_, err = r.checkConversion(ctx, v)
+	return err
 }
 
 // checkVote calls [Roll.CanStopController] for a broker. A node votes even while its broker is fenced. It then does not wait for

@@ -177,8 +177,12 @@ func (f Facts) identified() []Node {
 }
 
 func (c Cluster) compareZooKeeper(ctx context.Context) (bad, unknown error) {
-	found, unlisted := orphan.Find(ctx, c.Admin)
-	err := zookeeper.CheckAgreement(ctx, c.Admin.Access().Dialer, found.Ensemble)
+	var err error
+	var wg sync.WaitGroup
+	found, unlisted := orphan.FindWith(ctx, c.Admin, func(ensemble []string) {
+		wg.Go(func() { err = zookeeper.CheckAgreement(ctx, c.Admin.Access().Dialer, ensemble) })
+	})
+	wg.Wait()
 	if errors.Is(err, zookeeper.ErrDiverged) { // first, because the topics were read from any member
 		return err, nil
 	}

@@ -100,6 +100,13 @@ func (c Check) MayRestart(ctx context.Context, machine string) error {
 	return f.lag.Err()
 }
 
+// KeepsData reports whether a running broker will find all of its data after a restart. [Check.MayRestart] then has no
+// objection. It sends no request to the cluster.
+func (c Check) KeepsData(ctx context.Context, machine string) (bool, error) {
+	empty, partly, err := c.startsEmpty(ctx, rollout.Start{Machine: machine, Runs: true})
+	return err == nil && !empty && !partly, err
+}
+
 // findEmpty returns the starts whose broker will not find its data, because the directories are empty or the
 // broker has since used another directory or machine. partly holds the JBOD brokers for which only some
 // directories may be empty.

@@ -120,7 +120,7 @@ func (l *lane) begin(ctx context.Context, records int) error {
 		return err
 	}
 	l.reset()
-	end := time.Now().Add(timeout.Scaled(ctx, baselineTimeout))
+	end := time.Now().Add(baselineTimeout) // not scaled, because its expiry is no failure
 	for ; records > 0 && err == nil && time.Now().Before(end); records-- {
 		err = l.awaitAck(ctx)
 	}

@@ -122,6 +122,9 @@ func (p *Probe) remove(ctx context.Context, names ...string) error {
 
 // deleteStrays deletes what earlier canary topics have left on brokers that were down. After a failure, the next change tries again.
 func (p *Probe) deleteStrays(ctx context.Context) {
+	if !p.Admin.Version().UsesKRaft() {
+		return
+	}
 	ctx, cancel := timeout.Limit(ctx, responseTimeout)
 	defer cancel()
 	v, _ := p.Admin.View(ctx)
