@@ -14,6 +14,7 @@ import (
 	"weir/ops/internal/app/apptest"
 	"weir/ops/internal/exit"
 	"weir/provision/machine/journal"
+	"weir/provision/network"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
 	"weir/provision/workstation/runlog"
@@ -41,7 +42,7 @@ func TestExec_IsLoggedWithoutSecretsOrOutput(t *testing.T) {
 		t.Fatal(err)
 	}
 	m := remotetest.New("a").On(remotetest.Step("run the command"), remotetest.Exit(3, "output-marker")).On(remotetest.Any(), remotetest.Stdout(""))
-	a.Network = noTunnel{Runner: m}
+	a.Network = network.Over(noTunnel{Runner: m})
 	a.Args = []string{"exec", "--", "tool", "ssh-marker", "--password", "flag-marker"}
 	root := &cobra.Command{SilenceErrors: true, SilenceUsage: true}
 	root.AddCommand(Commands(a)...)
