@@ -38,7 +38,7 @@ var update = flag.Bool("update", false, "write what the scripts' commands showed
 //	finally PROGRAM [ARGS...]       run a program when the script ends, even if it fails
 //
 // The condition "room" is true if the host's disk, which all machines share, has enough free space for ops
-// balance to move replicas.
+// balance to move replicas. The condition "distant" is true if DELAY has put ops behind a firewall.
 //
 // The scripts in testdata/script/long run only in the soak tests.
 func testScripts(t *testing.T) { scripts(t, "testdata/script") }
@@ -61,10 +61,13 @@ func scripts(t *testing.T, dir string) {
 			return waitInSync()
 		},
 		Condition: func(name string) (bool, error) {
-			if name != "room" {
-				return false, fmt.Errorf("there is no condition %s", name)
+			switch name {
+			case "room":
+				return hasRoom()
+			case "distant":
+				return p.link != nil, nil
 			}
-			return hasRoom()
+			return false, fmt.Errorf("there is no condition %s", name)
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"exits": exits, "within": within, "inside": insideMachine, "pause": pause, "unpause": unpause,
