@@ -47,6 +47,7 @@ var coverage = []struct{ feature, tests string }{
 	{"Damaged and diverged ZooKeeper members, and deleted znodes", "TestDamage_Ensemble_Soak, TestDamage_TopicZnode_Soak, TestDamage_OnlyMember_Soak, TestVerify_BusyEnsemble_Soak"},
 	{"Recovering a lost stack file or state", "Recover_RebuildsStackFileWithoutRestart, TestSecuredCluster_SurvivesStateLoss_Soak"},
 	{"Machines behind NAT, disabled forwarding and `monitoring.bind`", "CloudVM_BehindNAT"},
+	{"SSH rate limits and `MaxSessions 2`", "SSH_CommandsStayBelowRateLimit, SSH_CommandsWorkWithTwoSessions"},
 	{"Preflight, SSH methods and offline installation", "Preflight_ReportsMachineAndCheck, SSH_MachineIsReachedByEveryMethod, Install_OfflineWithNetworkRefused"},
 	{"Adding, replacing and removing machines", "TestInterruptions/replacement, TestReplaceMachine_UnderLoad_Soak, TestUp_RebalancesWhenScaling_Soak"},
 	{"Rebalancing and reassignment", "TestInterruptions/rebalance, TestSoakReassignment, TestTraffic_BalancesSkewedLoad_Soak"},
@@ -99,6 +100,8 @@ This page lists the main tests of each feature and where they run. Unit tests ar
 A change must pass ~.ci/run~ before it is merged. The other tests run only on request, with ~make e2e SUITE=NAME~ or ~make soak SHARD=NAME~.
 Tests use real servers, by default in Debian 12 containers, unless they are marked as running in [the simulator](../design.md#the-simulator).
 ~.ci/run~ samples the simulator's interruptions and random scenarios.
+With ~DELAY=100ms~, the scenarios of ~testenv/e2e~ run behind a firewall that drops everything except SSH, and with that round-trip time.
+~go doc ./testenv/e2e~ describes this option.
 
 | Feature | In ~.ci/run~ | On request |
 |---|---|---|

@@ -47,6 +47,8 @@ func TestCluster(t *testing.T) {
 	t.Run("Producer_DeterministicForSeed", testProducer_DeterministicForSeed)
 	t.Run("PulumiCLI_SharesStackWithOps", testPulumiCLI_SharesStackWithOps)
 	t.Run("RollingReboot_RebootsOnlyMachinesThatRequireIt", testRollingReboot_RebootsOnlyMachinesThatRequireIt)
+	t.Run("SSH_CommandsStayBelowRateLimit", testSSH_CommandsStayBelowRateLimit)
+	t.Run("SSH_CommandsWorkWithTwoSessions", testSSH_CommandsWorkWithTwoSessions)
 	t.Run("Recover_RebuildsStackFileWithoutRestart", testRecover_RebuildsStackFileWithoutRestart)
 	t.Run("ConfigChange_RollingRestartWithoutMessageLoss", testConfigChange_RollingRestartWithoutMessageLoss)
 	t.Run("Scripts", testScripts)
