@@ -71,7 +71,7 @@ func (r Registry) removal(ctx context.Context, name string) (state removal, err 
 // leader election, or a missing controller.
 func (r Registry) held(conn *zk.Conn, name string) (held, err error) {
 	var v cluster.View
-	if err := r.partitions(conn, name, &v); err != nil {
+	if err := r.partitions(conn, &v, name); err != nil {
 		return nil, err
 	}
 	if held := v.CheckPartitions().Err(); held != nil {

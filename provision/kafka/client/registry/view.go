@@ -14,6 +14,7 @@ import (
 
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/zookeeper/session"
 )
 
 // View reads the cluster state that the controller and partition leaders store in ZooKeeper (see "Kafka data
@@ -32,12 +33,7 @@ func (r Registry) View(ctx context.Context) (v cluster.View, err error) {
 		if err != nil {
 			return err
 		}
-		for _, topic := range topics {
-			if err := r.partitions(conn, topic, &v); err != nil {
-				return err
-			}
-		}
-		return nil
+		return r.partitions(conn, &v, topics...)
 	})
 	v.Sort()
 	return v, err
@@ -61,64 +57,102 @@ func (r Registry) Brokers(conn *zk.Conn, v *cluster.View) error {
 	if err != nil {
 		return err
 	}
-	for _, name := range names {
+	registrations, err := session.Pipeline(names, func(name string) (*registration, error) {
+		found := new(registration)
+		err := r.Read(conn, found, "brokers", "ids", name)
+		if errors.Is(err, zk.ErrNoNode) { // the broker was unregistered since the listing
+			return nil, nil
+		}
+		return found, err
+	})
+	if err != nil {
+		return err
+	}
+	for i, name := range names {
 		id, err := strconv.ParseInt(name, 10, 32)
 		if err != nil {
 			return fmt.Errorf("%s: invalid broker id %q", r.Path("brokers", "ids"), name)
 		}
-		var data struct {
-			Host string `json:"host"`
-			Port int    `json:"port"`
-			Rack string `json:"rack"`
-		}
-		switch err := r.Read(conn, &data, "brokers", "ids", name); {
-		case errors.Is(err, zk.ErrNoNode): // the broker was unregistered since the listing
-		case err != nil:
-			return err
-		default:
-			v.Brokers[int32(id)] = net.JoinHostPort(data.Host, strconv.Itoa(data.Port))
-			v.SetRack(int32(id), data.Rack)
+		if broker := registrations[i]; broker != nil {
+			v.Brokers[int32(id)] = net.JoinHostPort(broker.Host, strconv.Itoa(broker.Port))
+			v.SetRack(int32(id), broker.Rack)
 		}
 	}
 	return nil
 }
 
-// partitions adds a topic's partitions to the view. A partition that has never had a leader has no state znode
-// yet.
-func (r Registry) partitions(conn *zk.Conn, topic string, v *cluster.View) error {
+// registration is the content of a broker's znode.
+type registration struct {
+	Host string `json:"host"`
+	Port int    `json:"port"`
+	Rack string `json:"rack"`
+}
+
+// partitions adds the partitions of the topics to the view. It overlaps the requests, so that neither a topic nor a
+// partition costs a round trip.
+func (r Registry) partitions(conn *zk.Conn, v *cluster.View, topics ...string) error {
+	byTopic, err := session.Pipeline(topics, func(topic string) ([]cluster.Partition, error) {
+		return r.assignedPartitions(conn, topic)
+	})
+	if err != nil {
+		return err
+	}
+	all := slices.Concat(byTopic...)
+	var paths []string
+	for _, p := range all {
+		paths = append(paths, fmt.Sprintf("brokers/topics/%s/partitions/%d/state", p.Topic, p.ID))
+	}
+	states, err := session.Pipeline(paths, func(path string) (partitionState, error) {
+		state := partitionState{Leader: -1}
+		err := r.Read(conn, &state, path)
+		if errors.Is(err, zk.ErrNoNode) { // the partition has never had a leader
+			return state, nil
+		}
+		return state, err
+	})
+	if err != nil {
+		return err
+	}
+	for i, p := range all {
+		p.Leader = states[i].Leader
+		p.ISR = states[i].ISR
+		v.Partitions = append(v.Partitions, p)
+	}
+	return nil
+}
+
+// partitionState is the content of a partition's state znode.
+type partitionState struct {
+	Leader int32   `json:"leader"`
+	ISR    []int32 `json:"isr"`
+}
+
+// assignedPartitions returns a topic's partitions without their leaders and ISRs.
+func (r Registry) assignedPartitions(conn *zk.Conn, topic string) ([]cluster.Partition, error) {
 	var assigned struct {
 		Partitions map[string][]int32 `json:"partitions"`
 	}
 	err := r.Read(conn, &assigned, "brokers", "topics", topic)
 	if errors.Is(err, zk.ErrNoNode) { // the topic does not exist, or was deleted since the listing
-		return nil
+		return nil, nil
 	}
 	if err != nil {
-		return err
+		return nil, err
 	}
 	config, err := r.topicConfig(conn, topic)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	minISR, _ := strconv.Atoi(config[kafka.MinISRKey]) // 0 if unset
+	var all []cluster.Partition
 	for name, replicas := range assigned.Partitions {
 		id, err := strconv.ParseInt(name, 10, 32)
 		if err != nil {
-			return fmt.Errorf("topic %s: invalid partition number %q", topic, name)
+			return nil, fmt.Errorf("topic %s: invalid partition number %q", topic, name)
 		}
-		state := struct {
-			Leader int32   `json:"leader"`
-			ISR    []int32 `json:"isr"`
-		}{Leader: -1}
-		err = r.Read(conn, &state, "brokers", "topics", topic, "partitions", name, "state")
-		if err != nil && !errors.Is(err, zk.ErrNoNode) {
-			return err
-		}
-		v.Partitions = append(v.Partitions, cluster.Partition{
-			Topic: topic, ID: int32(id), Leader: state.Leader, Replicas: replicas, ISR: state.ISR, MinISR: max(1, minISR),
-		})
+		all = append(all, cluster.Partition{Topic: topic, ID: int32(id), Replicas: replicas, MinISR: max(1, minISR)})
 	}
-	return nil
+	return all, nil
 }
 
 // topicConfig returns a topic's config overrides, or nil for an unknown topic.
@@ -138,7 +172,7 @@ func (r Registry) Describe(ctx context.Context, name string) (t kafka.Topic, err
 	err = r.WithSession(ctx, func(conn *zk.Conn) error {
 		var v cluster.View
 		t = kafka.Topic{Name: name}
-		if err := r.partitions(conn, name, &v); err != nil {
+		if err := r.partitions(conn, &v, name); err != nil {
 			return err
 		}
 		if len(v.Partitions) == 0 {
