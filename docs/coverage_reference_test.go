@@ -47,6 +47,10 @@ var coverage = []struct{ feature, tests string }{
 	{"Damaged and diverged ZooKeeper members, and deleted znodes", "TestDamage_Ensemble_Soak, TestDamage_TopicZnode_Soak, TestDamage_OnlyMember_Soak, TestVerify_BusyEnsemble_Soak"},
 	{"Recovering a lost stack file or state", "Recover_RebuildsStackFileWithoutRestart, TestSecuredCluster_SurvivesStateLoss_Soak"},
 	{"Machines behind NAT, disabled forwarding and `monitoring.bind`", "CloudVM_BehindNAT"},
+	{
+		"A firewall that drops everything except SSH, a round-trip time of 100 ms, and one login for each machine",
+		"Article_ClusterMatchesToTheLetter/distance",
+	},
 	{"SSH rate limits and `MaxSessions 2`", "SSH_CommandsStayBelowRateLimit, SSH_CommandsWorkWithTwoSessions"},
 	{"Preflight, SSH methods and offline installation", "Preflight_ReportsMachineAndCheck, SSH_MachineIsReachedByEveryMethod, Install_OfflineWithNetworkRefused"},
 	{"Adding, replacing and removing machines", "TestInterruptions/replacement, TestReplaceMachine_UnderLoad_Soak, TestUp_RebalancesWhenScaling_Soak"},

@@ -7,6 +7,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/IBM/sarama"
+
+	"weir/testenv/internal/distance"
 )
 
 // articleStack is the stack that reproduces the article's cluster exactly.
@@ -48,8 +52,13 @@ func (f articleCluster) addresses(text string) string {
 
 func testArticle_ClusterMatchesToTheLetter(t *testing.T) {
 	f := newArticleCluster(t)
+	isRoot := os.Geteuid() == 0 // only root can install and restart from behind a firewall
 	step(t, "install", func(t *testing.T) {
-		r := f.mustOps(t, 0, "up", "--yes")
+		installer := f.project
+		if isRoot && f.link == nil {
+			installer = f.atDistance(t, 0)
+		}
+		r := installer.mustOps(t, 0, "up", "--yes")
 		wantAll(t, r.stdout, "cluster "+articleStack+" is healthy")
 		wantAll(t, f.mustOps(t, 0, "up", "--no-verify").stdout, "no changes, checked in")
 		f.wantConfigFiles(t)
@@ -78,6 +87,32 @@ func testArticle_ClusterMatchesToTheLetter(t *testing.T) {
 	step(t, "unsupported command", func(t *testing.T) {
 		wantAll(t, f.mustOps(t, 1, "topic", "list").stderr, "this operation is not supported on Kafka 0.8.2.1", "/opt/weir/kafka/current/bin")
 	})
+	t.Run("distance", func(t *testing.T) {
+		if !isRoot {
+			t.Skip(distance.ErrNotRoot)
+		}
+		f.restartFromAfar(t)
+		f.atDistance(t, acrossOcean).wantOneLoginForEachCommand(t)
+	})
+}
+
+// createTopic creates a topic with Kafka's tool, and returns its name.
+func (f articleCluster) createTopic(t *testing.T, name string) string {
+	t.Helper()
+	m := f.machines[0]
+	on(t, m, "KAFKA_JVM_PERFORMANCE_OPTS='"+quickJVM+"' "+tools+"kafka-topics.sh --zookeeper "+m.Address+":2181"+
+		" --create --replication-factor 3 --partitions 3 --topic "+name)
+	return name
+}
+
+// articleClientConfig is like loadConfig, but for the protocol of Kafka 0.8.2.
+func articleClientConfig() *sarama.Config {
+	config := loadConfig()
+	config.Version = sarama.V0_8_2_1
+	config.ApiVersionsRequest = false
+	config.Producer.Idempotent = false
+	config.Metadata.AllowAutoTopicCreation = true // this version's request cannot forbid it
+	return config
 }
 
 // wantConsole produces one record with the built-in client and one with Kafka's console producer, then reads

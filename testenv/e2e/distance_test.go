@@ -1,10 +1,18 @@
 package e2e
 
 import (
+	"context"
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
+	"time"
+)
+
+const (
+	// acrossOcean is the round-trip time to machines on another continent.
+	acrossOcean = 100 * time.Millisecond
 )
 
 // wantOneLogin runs a command that must succeed, and checks that it connects once to each machine. The project must
@@ -50,6 +58,26 @@ func (p project) restartOne(t *testing.T, index int) {
 	if !slices.Equal(restarted, []int{index}) {
 		t.Errorf("got the broker PIDs %q after %q, want a restart only on %s", after, before, p.machines[index].Name)
 	}
+}
+
+// restartFromAfar restarts one broker while the test writes. Kafka 0.8 has no receipt, so a ledger finds lost records.
+func (f articleCluster) restartFromAfar(t *testing.T) {
+	records := newLedger(f.createTopic(t, "numbers"), f.existing.brokers, articleClientConfig())
+	records.mustWrite(t)
+	ctx, stop := context.WithCancel(t.Context())
+	var writer sync.WaitGroup
+	writer.Go(func() {
+		for ctx.Err() == nil {
+			_ = records.write(300) // a write can fail while its leader moves, and is then not in the ledger
+			time.Sleep(100 * time.Millisecond)
+		}
+	})
+	defer writer.Wait()
+	defer stop()
+	f.atDistance(t, acrossOcean).restartOne(t, 1)
+	stop()
+	writer.Wait()
+	records.check(t)
 }
 
 // The rule is that of `ufw limit ssh`, which refuses the sixth connection. It omits ufw's window of 30 seconds, so
