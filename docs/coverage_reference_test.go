@@ -48,8 +48,8 @@ var coverage = []struct{ feature, tests string }{
 	{"Recovering a lost stack file or state", "Recover_RebuildsStackFileWithoutRestart, TestSecuredCluster_SurvivesStateLoss_Soak"},
 	{"Machines behind NAT, disabled forwarding and `monitoring.bind`", "CloudVM_BehindNAT"},
 	{
-		"A firewall that drops everything except SSH, a round-trip time of 100 ms, and one login for each machine",
-		"Article_ClusterMatchesToTheLetter/distance",
+		"A firewall that drops everything except SSH, round-trip times of 100 and 300 ms, and one login for each machine",
+		"Article_ClusterMatchesToTheLetter/distance, " + smoke + "/rolling restart, " + smoke + "/distant preview",
 	},
 	{"SSH rate limits and `MaxSessions 2`", "SSH_CommandsStayBelowRateLimit, SSH_CommandsWorkWithTwoSessions"},
 	{"Preflight, SSH methods and offline installation", "Preflight_ReportsMachineAndCheck, SSH_MachineIsReachedByEveryMethod, Install_OfflineWithNetworkRefused"},

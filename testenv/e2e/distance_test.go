@@ -13,6 +13,8 @@ import (
 const (
 	// acrossOcean is the round-trip time to machines on another continent.
 	acrossOcean = 100 * time.Millisecond
+	// acrossWorld is the longest round-trip time at which no command's result may differ.
+	acrossWorld = 300 * time.Millisecond
 )
 
 // wantOneLogin runs a command that must succeed, and checks that it connects once to each machine. The project must

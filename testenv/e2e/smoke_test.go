@@ -46,6 +46,7 @@ func testSmoke_MigratesAndOperatesSecuredCluster(t *testing.T) {
 	step(t, "backup and restore", s.restore)
 	step(t, "alert and repair", s.repairStoppedBroker)
 	step(t, "rolling restart", s.roll)
+	step(t, "distant preview", s.previewFromAfar)
 	step(t, "down", s.down)
 }
 
@@ -98,7 +99,9 @@ func (s *smoke) repairStoppedBroker(t *testing.T) {
 
 func (s *smoke) roll(t *testing.T) {
 	before := s.next.mainPIDs(t, kafkaUnit)
-	s.next.mustOps(t, 0, "roll", "--yes", "--slow", busyHost)
+	s.next.atDistance(t, acrossOcean).restartOne(t, 0) // with a delay, all three would take too long
+	s.next.wantReceipt(t)
+	s.next.mustOps(t, 0, "roll", "--yes", "--slow", busyHost, "--only", "bare-2,bare-3")
 	s.next.wantReceipt(t)
 	for i, pid := range s.next.mainPIDs(t, kafkaUnit) {
 		if pid == before[i] {
@@ -107,6 +110,13 @@ func (s *smoke) roll(t *testing.T) {
 	}
 	wantAll(t, s.next.mustOps(t, 0, "verify", "--exit-when-healthy", "--slow", busyHost).stdout, "is healthy")
 	wantLines(t, mirrored, s.asApp().records(t, mirrored), s.copied)
+}
+
+// previewFromAfar omits the suite's timeout factor, which would hide a timeout that ignores the round-trip time.
+func (s *smoke) previewFromAfar(t *testing.T) {
+	r := s.next.atDistance(t, acrossWorld).withEnv("WEIR_SLOW=1").wantOneLogin(t, "preview")
+	wantAll(t, r.stdout, "no changes")
+	wantNone(t, r.all(), "did not respond", "deadline exceeded")
 }
 
 func (s *smoke) down(t *testing.T) {
