@@ -147,7 +147,7 @@ const clearScreen = "\x1b[H\x1b[2J"
 // watchStatus prints the status repeatedly. On a terminal, it redraws in place.
 func (a commands) watchStatus(ctx context.Context, s *opsconn.Session, added status.Added, edits []string, interval time.Duration, f app.Format) (last error) {
 	traffic := status.SampleTraffic(ctx, s, status.TrafficSample)
-	checks := verify.Options{Skip: []string{verify.Listeners, verify.Cleaner}, ZooKeeperData: new(verify.RecentInspection)}
+	checks := verify.Options{Watch: true, ZooKeeperData: new(verify.RecentInspection)}
 	for ctx.Err() == nil {
 		found := a.collectStatus(ctx, s, added, checks)
 		found.Traffic = traffic()

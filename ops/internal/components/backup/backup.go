@@ -19,7 +19,10 @@ func Descriptor() descriptor.Component {
 	return descriptor.Component{
 		Descriptor: backup.Descriptor(),
 		Declared:   func(c inventory.Cluster) bool { return len(c.Backups) > 0 },
-		Check:      &descriptor.Check{Title: "backups are running and up to date", Limit: checkLimit, Layer: descriptor.Processing, Run: check},
+		Check: &descriptor.Check{
+			Title: "backups are running and up to date",
+			Limit: checkLimit, Layer: descriptor.Processing, Run: check, InStatus: true,
+		},
 		TopicNotes: topicNotes, JobWarnings: jobWarnings,
 	}
 }

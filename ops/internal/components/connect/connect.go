@@ -27,7 +27,7 @@ func Descriptor() descriptor.Component {
 		Declared:   func(c inventory.Cluster) bool { return c.Connect != nil },
 		Check: &descriptor.Check{
 			Title: "Connect workers are healthy, and tasks are running and making progress",
-			Limit: checkLimit, Layer: descriptor.Processing, Run: check,
+			Limit: checkLimit, Layer: descriptor.Processing, Run: check, InStatus: true,
 		},
 		Restart: &descriptor.Restart{
 			Usage: "restart the Kafka Connect workers instead of Kafka",

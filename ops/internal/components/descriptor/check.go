@@ -15,6 +15,8 @@ type Check struct {
 	// Limit is the check's timeout.
 	Limit time.Duration
 	Layer Layer
+	// InStatus lets ops status and ops doctor run the check too. It must change nothing if [Checker.Passive] is true.
+	InStatus bool
 	// Run runs the check on a cluster that has the component. The reference quotes its doc comment, which must
 	// continue with "passes if" after the function's name.
 	Run func(context.Context, Checker)

@@ -16,7 +16,7 @@ func Descriptor() descriptor.Component {
 		Declared:   func(c inventory.Cluster) bool { return c.HDFS != nil },
 		Check: &descriptor.Check{
 			Title: "HDFS is writable, DataNodes are live, blocks are fully replicated",
-			Limit: checkLimit, Layer: descriptor.Storage, Run: check,
+			Limit: checkLimit, Layer: descriptor.Storage, Run: check, InStatus: true,
 		},
 		Restart: &descriptor.Restart{
 			Usage: "restart HDFS instead of Kafka: the DataNodes, then the NameNode",

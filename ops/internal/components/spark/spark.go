@@ -30,7 +30,7 @@ func Descriptor() descriptor.Component {
 		Declared:   func(c inventory.Cluster) bool { return c.Spark != nil },
 		Check: &descriptor.Check{
 			Title: "workers are registered and jobs have executors",
-			Limit: checkLimit, Layer: descriptor.Processing, Run: check,
+			Limit: checkLimit, Layer: descriptor.Processing, Run: check, InStatus: true,
 		},
 		Restart: &descriptor.Restart{
 			Usage: "restart Spark instead of Kafka: the master, then the workers",

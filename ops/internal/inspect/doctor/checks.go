@@ -67,7 +67,7 @@ func (r *Report) Remaining(checks report.Report, health *report.Health) {
 				continue
 			}
 			fix := fixOf(f)
-			if r.blocked != "" && (c.Name == "brokers" || c.Name == "partitions") {
+			if r.blocked != "" && c.Symptom {
 				fix = r.blocked
 			}
 			r.add("cluster", c.Name, Bad, describe(f), fix)

@@ -59,7 +59,9 @@ func TestDiagnosis_AgreesWithChecks(t *testing.T) {
 		"hidden finding":    {nil, []report.Finding{{Kind: report.OfflinePartition}}, []string{"run `ops verify`"}, "no problems"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			checks := report.Report{Checks: []report.Result{{Name: "partitions", Outcome: report.OK, Findings: c.findings}}}
+			checks := report.Report{Checks: []report.Result{
+				{Name: "partitions", Symptom: true, Outcome: report.OK, Findings: c.findings},
+			}}
 			if c.findings != nil {
 				checks.Checks[0].Outcome = report.Failed
 			}

@@ -14,20 +14,21 @@ import (
 // assessLimit allows for an unresponsive broker (6 s), and then for the requests to the other brokers.
 const assessLimit = 12 * time.Second
 
-// activeChecks returns the checks that write records, start JVMs or provoke failed authentications.
-func activeChecks(c inventory.Cluster) []string {
-	all := []string{"keystores", "console", "probe", "replicas", "groups"}
-	if ofSecurity.in(c) && c.Kafka.TLS.Open { // the access check fails without any attempt
-		return all
+// skippedInStatus returns the checks whose rows do not allow [Assess] to run them.
+func skippedInStatus(c inventory.Cluster, watch bool) (names []string) {
+	for _, one := range checks() {
+		if !one.inStatus.allows(c, watch) {
+			names = append(names, one.name)
+		}
 	}
-	return append([]string{"access"}, all...)
+	return names
 }
 
 // Assess returns the status of a cluster, including its health, and the report on which that is based. It runs the checks
 // of [Run] that change nothing, starting with the same observations that the status shows. They wait at most maxGrace for a
 // transient condition to end.
 func Assess(ctx context.Context, s *opsconn.Session, o Options, maxGrace time.Duration) (status.Status, report.Report) {
-	o.Skip = slices.Concat(o.Skip, activeChecks(s.Cluster))
+	o.Skip = slices.Concat(o.Skip, skippedInStatus(s.Cluster, o.Watch))
 	o.Timeout = 0
 	o.runLimit = assessLimit + maxGrace
 	c, cancel := newChecker(ctx, s, o)

@@ -18,7 +18,11 @@ func componentChecks(layer descriptor.Layer) (all []check) {
 			continue
 		}
 		run := func(ctx context.Context, c *checker, r *recorder) { one.Check.Run(ctx, componentChecker{c, r}) }
-		all = append(all, check{one.Name, one.Check.Title, one.Check.Limit, declared(one.Title), run})
+		row := check{name: one.Name, title: one.Check.Title, of: declared(one.Title), limit: one.Check.Limit, run: run}
+		if one.Check.InStatus {
+			row.inStatus = always
+		}
+		all = append(all, row)
 	}
 	return all
 }

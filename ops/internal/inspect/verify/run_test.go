@@ -141,12 +141,13 @@ func TestCheck_KeepsEvidenceOnTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
 		defer close(release)
-		slow := check{"slow", "a slow one", 20 * time.Millisecond, ofMachines, func(_ context.Context, _ *checker, r *recorder) {
+		slow := check{name: "slow", title: "a slow one", of: ofMachines, limit: 20 * time.Millisecond}
+		slow.run = func(_ context.Context, _ *checker, r *recorder) {
 			r.note("the first half is fine")
 			r.setActivity("waiting for node3")
 			<-release
 			r.note("too late")
-		}}
+		}
 		got := slow.do(t.Context(), &checker{cluster: article()})
 		if got.Outcome != report.Failed || len(got.Findings) != 1 || !strings.Contains(got.Findings[0].Found, "waiting for node3") {
 			t.Errorf("got %+v, want a failure that says what was waited for", got)
@@ -160,12 +161,13 @@ func TestCheck_KeepsEvidenceOnTimeout(t *testing.T) {
 func TestCheck_ScalesTimeouts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		limit := 40 * time.Millisecond
-		slow := check{"slow", "a slow one", limit, ofMachines, func(ctx context.Context, _ *checker, _ *recorder) {
+		slow := check{name: "slow", title: "a slow one", of: ofMachines, limit: limit}
+		slow.run = func(ctx context.Context, _ *checker, _ *recorder) {
 			select {
 			case <-ctx.Done():
 			case <-time.After(5 * limit):
 			}
-		}}
+		}
 		for factor, want := range map[float64]report.Outcome{0: report.Failed, 0.5: report.Failed, 1: report.Failed, 100: report.OK} {
 			if got := slow.do(t.Context(), &checker{cluster: article(), timeoutFactor: factor}); got.Outcome != want {
 				t.Errorf("stretched %v times: got %+v, want %s", factor, got, want)

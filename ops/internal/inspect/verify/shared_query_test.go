@@ -77,10 +77,11 @@ func TestSettle_KeepsFindingsWhenCanceled(t *testing.T) {
 
 func TestCheck_FailsOnTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		idle := check{"idle", "one that waits", 20 * time.Millisecond, ofMachines, func(ctx context.Context, _ *checker, r *recorder) {
+		idle := check{name: "idle", title: "one that waits", of: ofMachines, limit: 20 * time.Millisecond}
+		idle.run = func(ctx context.Context, _ *checker, r *recorder) {
 			r.setActivity("waiting for node2")
 			<-ctx.Done()
-		}}
+		}
 		if got := idle.do(t.Context(), &checker{cluster: article()}); got.Outcome != report.Failed {
 			t.Errorf("got %+v, want a failure", got)
 		}

@@ -62,7 +62,8 @@ func runPart(t *testing.T, on remote.Runner, o Options, damage func(*observed), 
 	for _, m := range cluster.Machines {
 		c.responders.broker(m.Name)
 	}
-	found := report.Report{Checks: []report.Result{check{"part", "", RunLimit, ofMachines, run}.do(c.ctx, c)}}
+	part := check{name: "part", of: ofMachines, limit: RunLimit, run: run}
+	found := report.Report{Checks: []report.Result{part.do(c.ctx, c)}}
 	c.markUnknown(found.Checks)
 	found.Conclude()
 	return found
@@ -127,7 +128,7 @@ func TestAssess_AgreesWithRunAndSkipsActiveChecks(t *testing.T) {
 				skipped = append(skipped, c.Name)
 			}
 		}
-		if want := activeChecks(article()); !slices.Equal(skipped, want) {
+		if want := skippedInStatus(article(), false); !slices.Equal(skipped, want) {
 			t.Errorf("skipped %v, want %v", skipped, want)
 		}
 	})
@@ -171,7 +172,7 @@ func TestChecks_WarnOnlyAfterAnUpdate(t *testing.T) {
 	for want, run := range map[string]func(context.Context, *checker, *recorder){
 		"unauthenticated clients are still accepted": func(ctx context.Context, c *checker, r *recorder) {
 			c.cluster.Kafka.TLS = &inventory.TLS{PasswordsPort: 9095, Open: true}
-			if !slices.Contains(activeChecks(c.cluster), "access") {
+			if !slices.Contains(skippedInStatus(c.cluster, false), "access") {
 				checkAccess(ctx, c, r)
 			}
 		},

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"weir/ops/internal/components"
-	"weir/ops/internal/components/descriptor"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/ops/internal/opsconn"
@@ -40,6 +39,8 @@ type Options struct {
 	Crashes *CrashHistory
 	// ZooKeeperData, if not nil, must be shared by the runs of a watch, which then inspect the members' data only once in five minutes.
 	ZooKeeperData *RecentInspection
+	// Watch is true if [Assess] is called repeatedly, which omits the expensive checks.
+	Watch bool
 	// Unfinished explains the nodes that the last finished update did not declare.
 	Unfinished procedure.Observation
 	// Updating is true if the last update has not finished, so that only ops up can repair the cluster.
@@ -90,15 +91,6 @@ func (o Options) chosen(name string) bool {
 	return (len(o.Only) == 0 || slices.Contains(o.Only, name)) && !slices.Contains(o.Skip, name)
 }
 
-// check is a named health check with a timeout.
-type check struct {
-	name, title string
-	limit       time.Duration
-	// of is the part of the cluster that the check covers. The check is skipped if that part is not declared.
-	of  declared
-	run func(ctx context.Context, c *checker, r *recorder)
-}
-
 // declared identifies an optional part of a cluster. It is one of the constants, or the title of a component.
 type declared string
 
@@ -141,35 +133,6 @@ const Topics = "topics"
 
 // Machines is the check that detects crash loops.
 const Machines = "machines"
-
-// Listeners is the check of the connections and certificates.
-const Listeners = "listeners"
-
-// checks returns all checks in report order, which puts causes before their consequences.
-func checks() []check {
-	cluster := []check{
-		{Machines, "machines are reachable, services are running and listening", machinesLimit, ofMachines, checkMachines},
-		{"zookeeper", "the ensemble has one leader and consistent members with unique ids", zookeeperLimit, ofZooKeeper, checkZooKeeper},
-		{"brokers", "declared brokers are registered and agree on cluster id, controller and version", brokersLimit, ofKafka, checkBrokers},
-		{Listeners, "advertised listeners are reachable from this host and between brokers", listenersLimit, ofKafka, checkListeners},
-		{"access", "unauthenticated clients are rejected, users can authenticate", accessLimit, ofSecurity, checkAccess},
-		{"keystores", "every node can restart with its current key stores", keyStoresLimit, ofTLS, checkKeyStores},
-		{"partitions", "all partitions, including internal ones, have a leader and in-sync replicas", partitionsLimit, ofKafka, checkPartitions},
-		{Topics, "topics match the stack file and have their preferred leaders", topicsLimit, ofKafka, checkTopics},
-		{"console", "console producer and consumer work between two machines", consoleLimit, ofKafka, checkConsole},
-		{"probe", "messages can be produced and consumed through every leader", probeLimit, ofKafka, checkProbe},
-		{"replicas", "end offsets are correct and all replicas match", replicasLimit, ofKafka, checkReplicas},
-		{"groups", "group coordinators commit and return offsets", groupsLimit, ofKafka, checkGroups},
-		{Cleaner, "log cleaners are running and compact every partition", cleanerLimit, ofCleaner, checkCleaner},
-	}
-	resources := []check{
-		{"disk", "disks are writable with enough free space, log directories are online", singleProbeLimit, ofMachines, checkDisk},
-		{"clock", "machine and broker clocks are synchronized", clockLimit, ofMachines, checkClock},
-		{"limits", "running processes have sufficient resource limits", singleProbeLimit, ofMachines, checkLimits},
-	}
-	jobs := []check{{"jobs", "jobs are running and their results match a recount", jobsLimit, ofJobs, checkJobs}}
-	return slices.Concat(cluster, componentChecks(descriptor.Storage), resources, componentChecks(descriptor.Processing), jobs)
-}
 
 // Names returns the names of all checks in report order.
 func Names() []string {
@@ -349,6 +312,7 @@ func (one check) do(ctx context.Context, c *checker) report.Result {
 	}
 	result := r.seal()
 	result.Name, result.Title = one.name, one.title
+	result.Persistent, result.Symptom = one.persistent, one.symptom
 	result.Seconds = time.Since(started).Seconds()
 	return result
 }

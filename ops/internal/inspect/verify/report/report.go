@@ -72,6 +72,10 @@ type Result struct {
 	Reason string `json:"reason,omitempty"`
 	// Undeclared is true if the check was skipped because the cluster does not have its component.
 	Undeclared bool `json:"-"`
+	// Persistent is true if the check's failures do not resolve over time, unless they involve a query of a broker.
+	Persistent bool `json:"-"`
+	// Symptom is true if the check also fails while a node is frozen, disconnected or waiting.
+	Symptom bool `json:"-"`
 	// Machines lists the machines that have findings or, if there are no findings, the machines that were
 	// checked.
 	Machines []string `json:"machines"`
@@ -227,16 +231,14 @@ func (r Report) withNext(change func(string) string) Report {
 	return r
 }
 
-// persistentChecks lists the checks whose failures do not resolve over time.
-var persistentChecks = []string{"disk", "clock", "limits"}
-
 // MayRecover reports whether any failure may resolve without intervention.
 func (r Report) MayRecover() bool {
 	return slices.ContainsFunc(r.Checks, func(c Result) bool {
 		if len(c.Findings) > 0 && !slices.ContainsFunc(c.Findings, func(f Finding) bool { return !f.Persistent }) {
 			return false
 		}
-		return c.Outcome == Failed && (!slices.Contains(persistentChecks, c.Name) || slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.Asked }))
+		askedBroker := slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.Asked })
+		return c.Outcome == Failed && (!c.Persistent || askedBroker)
 	})
 }
 
