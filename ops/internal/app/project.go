@@ -86,6 +86,7 @@ func (a *App) projectBy(find func(dir string) (drive.Project, error)) (drive.Pro
 		return p, exit.Usage(err)
 	}
 	p.Cluster, p.Substitute = a.ClusterName, a.substitute
+	p.Notify = a.Console.Note
 	return p, nil
 }
 

@@ -154,11 +154,18 @@ type Variable = cli.Variable
 // set PATH.
 func (p Project) Shared(stack string) []Variable { return p.variables(p.BackendURL(stack)) }
 
+const (
+	backendVariable        = "PULUMI_BACKEND_URL"
+	passphraseVariable     = "PULUMI_CONFIG_PASSPHRASE"
+	passphraseFileVariable = "PULUMI_CONFIG_PASSPHRASE_FILE"
+)
+
 func (p Project) variables(backend string) []Variable {
-	return []Variable{
-		{Name: "PULUMI_BACKEND_URL", Value: backend},
-		{Name: "PULUMI_CONFIG_PASSPHRASE_FILE", Value: p.PassphraseFile()},
+	passphrase := Variable{Name: passphraseFileVariable, Value: p.PassphraseFile()}
+	if p.Environment.override != "" {
+		passphrase = Variable{Name: passphraseVariable, Value: p.Environment.override}
 	}
+	return []Variable{{Name: backendVariable, Value: backend}, passphrase}
 }
 
 // cli returns a Pulumi CLI for the backend. Its environment disables update checks and plugin downloads, and

@@ -50,6 +50,8 @@ type Project struct {
 	Cluster string
 	// Substitute, if set, replaces the file of one stack.
 	Substitute Substitute
+	// Notify, if set, receives a message when a passphrase from the environment is saved.
+	Notify func(string)
 }
 
 // Substitute is a file outside the project that is read instead of a stack's file.
@@ -62,6 +64,8 @@ type Environment struct {
 	passphrase, passphraseFile string
 	// home is PULUMI_HOME, and login is the backend of `pulumi login` unless PULUMI_BACKEND_URL overrides it.
 	home, login string
+	// override is the passphrase that the Pulumi CLI gets instead of the project's file, or "".
+	override string
 }
 
 // Passphrase returns the passphrase, or "". The file is read only here, so that commands that need no secret read none.
@@ -209,6 +213,13 @@ func CheckName(stack string) error {
 
 // Prepare creates the directories and the passphrase that the first run needs.
 func (p Project) Prepare() error {
+	if err := p.prepareDirs(); err != nil {
+		return err
+	}
+	return p.ensurePassphrase()
+}
+
+func (p Project) prepareDirs() error {
 	for _, dir := range []string{p.localStateDir(), p.home()} {
 		if err := os.MkdirAll(dir, 0o700); err != nil {
 			return fmt.Errorf("create the state directory: %w", err)
@@ -220,7 +231,7 @@ func (p Project) Prepare() error {
 	if err := newfile.Write(filepath.Join(p.home(), "logs"), []byte(noLogs), 0o600); err != nil && !errors.Is(err, fs.ErrExist) {
 		return fmt.Errorf("disable Pulumi's debug logs: %w", err)
 	}
-	return p.ensurePassphrase()
+	return nil
 }
 
 // ignoreFile returns the path of the .gitignore that keeps .weir, especially the passphrase, out of Git.
@@ -239,13 +250,21 @@ func (p Project) ensurePassphrase() error {
 	if _, err := os.Lstat(p.PassphraseFile()); err != nil && readErr != nil {
 		return readErr
 	}
-	if text == "" {
+	fromEnvironment := text != ""
+	if !fromEnvironment {
 		random := make([]byte, 32)
 		rand.Read(random) // never fails
 		text = base64.RawURLEncoding.EncodeToString(random)
 	}
-	if err := newfile.Write(p.PassphraseFile(), []byte(text+"\n"), 0o600); err != nil && !errors.Is(err, fs.ErrExist) {
+	err := newfile.Write(p.PassphraseFile(), []byte(text+"\n"), 0o600)
+	if errors.Is(err, fs.ErrExist) {
+		return nil
+	}
+	if err != nil {
 		return fmt.Errorf("create the passphrase file: %w", err)
+	}
+	if fromEnvironment && p.Notify != nil {
+		p.Notify("saved the passphrase from the environment in " + p.PassphraseFile())
 	}
 	return nil
 }

@@ -101,7 +101,7 @@ func cause(message string) string {
 		return ""
 	}
 	if strings.HasSuffix(text, "incorrect passphrase") {
-		text += ": the stack file or the state was encrypted with a different .weir/passphrase; " + missingPassphraseHint
+		text += "; " + wrongPassphraseHint
 	}
 	return text
 }

@@ -47,7 +47,7 @@ func TestCause_ShortensInputErrors(t *testing.T) {
 
 func TestCause_ExplainsWrongPassphrase(t *testing.T) {
 	got := cause("error: getting stack configuration: get stack secrets manager: incorrect passphrase")
-	if !strings.Contains(got, "a different .weir/passphrase; run git pull, then copy .weir") || strings.Contains(got, "encryptionsalt") {
+	if !strings.Contains(got, "keep .weir/passphrase") || strings.Contains(got, "secret reset") {
 		t.Errorf("got %q", got)
 	}
 }

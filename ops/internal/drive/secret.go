@@ -104,7 +104,7 @@ func (s *Stack) Secrets(ctx context.Context) (map[string]string, error) {
 	}
 	key, err := s.keys().ManagerFor(file.EncryptionSalt)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("cannot decrypt the secrets of stack %s: %s does not exist; copy it from the host where the secrets were set", s.Name, s.Project.PassphraseFile())
+		return nil, fmt.Errorf("cannot decrypt the secrets of stack %s: %s does not exist; set PULUMI_CONFIG_PASSPHRASE, or copy it from the host where the secrets were set", s.Name, s.Project.PassphraseFile())
 	}
 	if err != nil {
 		return nil, errors.New(cause(err.Error()))

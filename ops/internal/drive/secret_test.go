@@ -156,7 +156,7 @@ func TestResetSecrets_RecoversFromLostPassphrase(t *testing.T) {
 		t.Error("a new passphrase hides that the old one is missing")
 	}
 	write(t, p.PassphraseFile(), "another one\n")
-	if _, err := s.Up(t.Context(), nil); err == nil || !strings.Contains(err.Error(), "ops secret reset") {
+	if _, err := s.Up(t.Context(), nil); err == nil || !strings.Contains(err.Error(), "keep .weir/passphrase") {
 		t.Errorf("with another passphrase: got %v, want what to do", err)
 	}
 	names, kept, err := s.ResetSecrets(t.Context())

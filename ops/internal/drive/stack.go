@@ -71,7 +71,17 @@ func New(p Project, name string, program pulumi.RunFunc, notify func(string)) (*
 	if err != nil {
 		return nil, err
 	}
-	return s, s.Store.Fetch(context.Background())
+	if err := s.Store.Fetch(context.Background()); err != nil {
+		return s, err
+	}
+	if !s.Store.OnlyCLI() && !p.HasOwnProgram() {
+		return s, nil // the embedded engine tries both passphrases, but the CLI accepts only one
+	}
+	p.Environment.override = p.overridingPassphrase(name)
+	if p.Environment.override == "" {
+		return s, nil
+	}
+	return known(p, name, program, notify)
 }
 
 // Known is like New, but uses the last downloaded copy of the state.

@@ -39,15 +39,20 @@ func (a commands) envCommand() *cobra.Command {
 				return err
 			}
 			// The pulumi CLI creates neither the directory nor the passphrase.
-			if err := p.Prepare(); err != nil {
+			env, err := p.PrepareShell(a.Stack)
+			if err != nil {
 				return err
+			}
+			if env.Warning != nil {
+				a.Console.Warn(hint.Message(env.Warning))
 			}
 			if p.MissingGo() {
 				a.Console.Warn("the Pulumi CLI needs Go for this project, but go is not on the PATH\n" + hint.Line("install Go (go.dev/doc/install), or use `ops up`, which does not need it"))
 			}
-			// A passphrase exported for another project would take precedence over our passphrase file.
-			fmt.Fprintln(a.Console.Out, "unset PULUMI_CONFIG_PASSPHRASE")
-			for _, v := range append(p.Shared(a.Stack), drive.Variable{Name: "PULUMI_STACK", Value: a.Stack}) {
+			for _, name := range env.Unset {
+				fmt.Fprintln(a.Console.Out, "unset "+name)
+			}
+			for _, v := range append(env.Set, drive.Variable{Name: "PULUMI_STACK", Value: a.Stack}) {
 				fmt.Fprintf(a.Console.Out, "export %s=%s\n", v.Name, remote.Quote(v.Value))
 			}
 			fmt.Fprintf(a.Console.Out, "export PATH=%s:\"$PATH\"\n", remote.Quote(p.BinDir()))

@@ -5,6 +5,7 @@ package engine
 
 import (
 	"context"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -200,7 +201,7 @@ func metadata(m engine.StepEventMetadata) apitype.StepEventMetadata {
 // Keys derives encryption keys from the passphrase in File.
 type Keys struct {
 	File string
-	// Fallback, if not nil, returns the passphrase to decrypt with while File does not exist, or "".
+	// Fallback, if not nil, returns the passphrase to decrypt with if File is missing or does not match, or "".
 	Fallback func() (string, error)
 	// Generated, if not nil, holds the secrets managers that New created, by passphrase and salt. Pulumi caches
 	// only the keys that it derives from an existing salt.
@@ -210,20 +211,46 @@ type Keys struct {
 // ManagerFor returns the secrets manager for a salt from a stack file or state. Deriving the key takes a second, but
 // happens only once per process.
 func (k Keys) ManagerFor(salt string) (secrets.Manager, error) {
-	text, err := os.ReadFile(k.File)
-	if errors.Is(err, os.ErrNotExist) && k.Fallback != nil {
-		if phrase, unreadable := k.Fallback(); phrase != "" || unreadable != nil {
-			text, err = []byte(phrase), unreadable
+	key, err := k.fromFile(salt)
+	missing := errors.Is(err, os.ErrNotExist)
+	if k.Fallback != nil && (missing || errors.Is(err, passphrase.ErrIncorrectPassphrase)) {
+		phrase, unreadable := k.Fallback()
+		switch {
+		case unreadable != nil:
+			return nil, unreadable
+		case phrase != "":
+			key, err = k.derive(strings.TrimSpace(phrase), salt)
+		case missing:
+			return nil, fmt.Errorf("set PULUMI_CONFIG_PASSPHRASE to the stack's passphrase, or restore its file: %w", err)
 		}
 	}
 	if err != nil {
 		return nil, err
 	}
-	key, err := k.derive(strings.TrimSpace(string(text)), salt)
+	return stack.NewBatchingCachingSecretsManager(key), nil // unchanged secrets keep their ciphertext
+}
+
+func (k Keys) fromFile(salt string) (secrets.Manager, error) {
+	text, err := os.ReadFile(k.File)
 	if err != nil {
 		return nil, err
 	}
-	return stack.NewBatchingCachingSecretsManager(key), nil // unchanged secrets keep their ciphertext
+	return k.derive(strings.TrimSpace(string(text)), salt)
+}
+
+// Matches reports whether a salt, which has the form v1:SALT:CIPHERTEXT, was generated with the passphrase. Pulumi's
+// own check accepts any passphrase once the process has derived that salt's key.
+func Matches(phrase, salt string) bool {
+	parts := strings.SplitN(salt, ":", 3)
+	if len(parts) != 3 {
+		return false
+	}
+	random, err := base64.StdEncoding.DecodeString(parts[1])
+	if err != nil {
+		return false
+	}
+	_, err = config.NewSymmetricCrypterFromPassphrase(phrase, random).DecryptValue(context.Background(), parts[2])
+	return err == nil
 }
 
 func (k Keys) derive(phrase, salt string) (secrets.Manager, error) {
