@@ -52,6 +52,9 @@ type keys struct {
 // prepareKeys generates any missing keys and updates known_hosts and ssh_config. The caller must hold the stack
 // lock.
 func prepareKeys(s Spec, netCfg netConfig) (keys, error) {
+	if err := createKeysDir(s.KeysDir); err != nil {
+		return keys{}, fmt.Errorf("create the key directory of stack %s: %w", s.Stack, err)
+	}
 	dir := filepath.Join(s.KeysDir, machinesDir, s.Name)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return keys{}, fmt.Errorf("create the key directory for machine %s: %w", s.Name, err)
@@ -75,6 +78,19 @@ func prepareKeys(s Spec, netCfg netConfig) (keys, error) {
 		return keys{}, fmt.Errorf("write the SSH configuration for stack %s: %w", s.Stack, err)
 	}
 	return keys{client, host}, nil
+}
+
+// createKeysDir creates a keys directory that Git ignores. It leaves a directory that already has files unchanged,
+// because they may be the user's.
+func createKeysDir(dir string) error {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	files, err := os.ReadDir(dir)
+	if err != nil || len(files) > 0 {
+		return err
+	}
+	return os.WriteFile(filepath.Join(dir, ".gitignore"), []byte("*\n"), 0o644)
 }
 
 // ensureKey loads the private key at path, generating it if necessary, and writes the matching .pub file.

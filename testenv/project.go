@@ -113,7 +113,7 @@ func (s Spec) Claim(ctx context.Context) error {
 	if foreign, is := errors.AsType[*ForeignError](err); !is || foreign.Project != "" {
 		return err
 	}
-	if err := os.MkdirAll(s.KeysDir, 0o700); err != nil {
+	if err := createKeysDir(s.KeysDir); err != nil {
 		return err
 	}
 	key, err := ensureKey(filepath.Join(s.KeysDir, clientKeyFile), "weir-"+s.Stack)

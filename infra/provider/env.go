@@ -140,9 +140,22 @@ func (e *Env) lifecycle() *lifecycle.Env {
 	}
 }
 
-// newRuns returns a Runs for the given options. Run logs are only created if the project has a .weir directory,
-// which ops creates. WEIR_ROOT sets the project directory if it is not an ancestor of the provider binary, for
-// example because bin is a symlink.
+// createWorkDir creates the project's .weir directory, which Git ignores, as ops does before its first run.
+func createWorkDir(root string) error {
+	dir := filepath.Join(root, workDir)
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	ignore := filepath.Join(dir, ".gitignore")
+	if _, err := os.Lstat(ignore); err == nil {
+		return nil
+	}
+	return os.WriteFile(ignore, []byte("*\n"), 0o644)
+}
+
+// newRuns returns a Runs for the given options. Run logs are only created if the project has a .weir directory.
+// WEIR_ROOT sets the project directory if it is not an ancestor of the provider binary, for example
+// because bin is a symlink.
 func newRuns(o Options) *Runs {
 	r := &Runs{Log: o.Log, Plans: o.Plans, Scripts: o.Scripts}
 	if dir, err := findProjectDir(); err == nil {

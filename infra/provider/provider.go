@@ -110,6 +110,9 @@ func open(o Options, driver Driver, cli CLI) (p.Provider, *Env, error) {
 	if o.Project == "" {
 		o.Project, _ = findProjectDir() // without a project, only built-in releases and archives can be installed
 	}
+	if driver == PulumiCLI && o.Project != "" {
+		_ = createWorkDir(o.Project) // a read-only project works without run logs
+	}
 	env := &Env{Store: &release.Store{Dir: dir, Sources: release.DefaultSources()}, Runs: newRuns(o), Driver: driver, CLI: cli, Options: o}
 	env.connect()
 	env.Runs.Machines, env.Runs.Commit = env.Fleet.Pool, sync.OnceValue(func() string { return journal.Commit(o.Project) })
