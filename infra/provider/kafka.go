@@ -369,7 +369,10 @@ func (e *Env) guardBrokers(ctx context.Context, k *KafkaArgs, previous []*KafkaA
 	if g.Startup != nil {
 		return lifecycle.Guarded{Prerequisite: g.Startup}, err
 	}
-	return lifecycle.Guarded{Guard: g.Guard, Confirmed: g.Confirmed, IfNew: g.IfNew, Probe: g.Probe, Pacing: k.pacing(ctx, e), Expiries: g.Expiries, Notes: g.Notes}, err
+	return lifecycle.Guarded{
+		Guard: g.Guard, Confirmed: g.Confirmed, IfNew: g.IfNew, Probe: g.Probe, Pacing: k.pacing(ctx, e),
+		Expiries: g.Expiries, Notes: k.withOutageNote(g.Notes),
+	}, err
 }
 
 const topicMinISRKey = "topicMinInsyncReplicas"

@@ -2,6 +2,7 @@ package stack
 
 import (
 	"weir/infra/internal/applied"
+	"weir/infra/internal/clusterresource"
 	"weir/infra/internal/config"
 	"weir/infra/internal/parse"
 )
@@ -25,4 +26,10 @@ func (c Config) Record(lookup func(key string) (value string, encrypted bool)) (
 	cluster, _ := lookup(config.KeyCluster)
 	cluster, err := parse.Merged(cluster, c.Included)
 	return applied.New(config.Config(c), cluster, lookup), err
+}
+
+// ParseApplied is like [Parse], but reads the record of the named Cluster resource, whose stack has the given state
+// file. The config has no usable secrets, and need not have host keys.
+func ParseApplied(src Source, r Record, resource, stateFile string) (Config, error) {
+	return exported(clusterresource.AppliedConfig(r, resource, stateFile, src))
 }

@@ -8,7 +8,9 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 
 	"weir/infra/internal/applied"
+	"weir/infra/internal/catalog"
 	"weir/infra/internal/config"
+	"weir/infra/internal/parse"
 )
 
 const clusterKey = config.Namespace + config.KeyCluster
@@ -32,6 +34,33 @@ func AppliedInputs(r applied.Record, current property.Map) (property.Map, error)
 	if in, err := readInputs(current); err == nil && len(in.unknown) == 0 {
 		r = r.WithLogin(in.record())
 	}
+	return recordedInputs(r)
+}
+
+// AppliedConfig returns the config of the inputs that an update has recorded for the named resource. As in a parsed
+// stack file, the SSH secrets are placeholders. stateFile has the ports of the jobs.
+func AppliedConfig(r applied.Record, name, stateFile string, src config.Source) (config.Config, error) {
+	given, err := recordedInputs(r)
+	if err != nil {
+		return config.Config{}, err
+	}
+	in, err := readInputs(given)
+	if err != nil {
+		return config.Config{}, err
+	}
+	for _, key := range config.SecretKeys() {
+		if in.secrets[key] != "" {
+			src.Secrets.Put(key, config.NewSecret(config.Redacted))
+		}
+	}
+	src.Stack = defaultName(name, src.Stack)
+	src.Cluster = in.cluster
+	src.JobPorts = catalog.Jobs().PortsOfCluster(stateFile, name, in.name)
+	src.Unpinned = true
+	return parse.Cluster(src)
+}
+
+func recordedInputs(r applied.Record) (property.Map, error) {
 	var all map[string]any
 	if err := json.Unmarshal(r.Config[clusterKey], &all); err != nil {
 		return property.Map{}, err

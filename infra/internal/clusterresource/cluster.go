@@ -86,12 +86,15 @@ func New(
 	return c, ctx.RegisterResourceOutputs(c, stored)
 }
 
+// defaultName returns the default name of a resource's cluster. It includes the stack, because the name also
+// identifies the CA file in the project.
+func defaultName(resource, stack string) string { return strings.ToLower(resource + "-" + stack) }
+
 // declaration validates the inputs like a stack file.
 func (in *inputs) declaration(ctx *pulumi.Context, root, name string) (*declare.Declaration, error) {
 	secrets := &secretSource{inputs: in.secrets, stack: program.StackSecrets(ctx, root)}
 	cfg, err := program.Parse(config.Source{
-		// The default name includes the stack, because the name also identifies the CA file in the project.
-		Stack: strings.ToLower(name + "-" + ctx.Stack()),
+		Stack: defaultName(name, ctx.Stack()),
 		Root:  root, Cluster: in.cluster, Unknown: in.unknown,
 		JobPorts: catalog.Jobs().PortsOfCluster(jobs.LocalStateFile(root, ctx.Project(), ctx.Stack()), name, in.name),
 		Unpinned: true, // the Instances resource is declared only if every machine can be verified

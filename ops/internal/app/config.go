@@ -111,6 +111,23 @@ func (a *App) ReadConfig(p drive.Project) (stack.Config, error) {
 	return config, nil
 }
 
+// DeclaredConfig is like ReadConfig, but returns the last applied config if the cluster is a Cluster resource.
+func (a *App) DeclaredConfig(ctx context.Context, p drive.Project) (stack.Config, error) {
+	if !p.HasOwnProgram() && !a.SelectsClusterResource() {
+		return a.ReadConfig(p)
+	}
+	s, err := a.Engine(p) // fetches a remote state
+	if err != nil {
+		return stack.Config{}, err
+	}
+	if !a.SelectsClusterResource() {
+		return a.ReadConfig(p)
+	}
+	src := source(p, a.Stack)
+	src.Exists = nil // the inputs may name the key files of the host that applied them
+	return s.ComponentConfig(ctx, src)
+}
+
 // ParseConfig parses the contents of a stack file.
 func ParseConfig(p drive.Project, name string, text []byte) (stack.Config, error) {
 	return stack.ParseFile(source(p, name), text)

@@ -83,9 +83,6 @@ func (a *App) ConfirmDeclared(k *Consent, c inventory.Cluster, topic, instead st
 		return nil
 	}
 	text := fmt.Sprintf("topic %s is declared in the stack file; %s", topic, instead)
-	if a.SelectsClusterResource() {
-		text = strings.ReplaceAll(text, "the stack file", "the program")
-	}
 	if k.Declared || k.DryRun {
 		a.Console.Warn(text)
 		return nil

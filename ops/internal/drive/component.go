@@ -19,13 +19,14 @@ import (
 const inventoryOutput = "inventory"
 
 // ComponentError indicates that a command needs a stack file, but the cluster is a Cluster resource of a Pulumi program.
+// It has no hint, because the alternative depends on the command.
 type ComponentError struct{ subject string }
 
 func (e *ComponentError) Error() string {
-	return e.subject + " declared by a Pulumi program, but this command needs a cluster in the stack file"
+	return e.subject + " declared by a Pulumi program, which this command does not support"
 }
 
-// CheckStackFileCluster returns an error unless the selected cluster is the one that the stack file declares. It wraps
+// CheckStackFileCluster returns an error unless the selected cluster is the one that the stack file declares. It is
 // a ComponentError if the cluster is a Cluster resource.
 func (p Project) CheckStackFileCluster(stack string) error {
 	known, _ := state.Read(p.StateFile(stack)) // the engine reports an unreadable state
@@ -37,7 +38,7 @@ func (p Project) CheckStackFileCluster(stack string) error {
 	case err == nil || p.Cluster != "":
 		return err
 	}
-	return hint.Wrap(&ComponentError{subject}, "change the program and run pulumi up instead; to find drift, run pulumi preview --refresh --diff (docs/pulumi-cluster.md#use-ops)")
+	return &ComponentError{subject}
 }
 
 // CheckDeclaresCluster returns an error if the project has its own Pulumi program, and file, the contents of the stack
@@ -46,7 +47,7 @@ func (p Project) CheckDeclaresCluster(name string, file []byte) error {
 	if _, declared, err := stack.Besides(file); declared || err != nil || !p.HasOwnProgram() { // the parser reports err
 		return nil
 	}
-	return hint.Wrap(fmt.Errorf("stack %s has no cluster in its state or its stack file", name),
+	return hint.Wrap(fmt.Errorf("stack %s has no deployed cluster", name),
 		"declare a weir:index:Cluster in the project's program, and run pulumi up (docs/pulumi-cluster.md)")
 }
 
@@ -60,6 +61,30 @@ func (p Project) HasOwnProgram() bool {
 func (s *Stack) Component() *state.Resource {
 	component, _ := s.State().Component(s.Project.Cluster)
 	return component
+}
+
+// ComponentConfig returns the last applied config of the selected Cluster resource. See [stack.ParseApplied].
+func (s *Stack) ComponentConfig(ctx context.Context, src stack.Source) (stack.Config, error) {
+	component, err := s.State().Component(s.Project.Cluster)
+	if err != nil {
+		return stack.Config{}, err
+	}
+	if component == nil {
+		return stack.Config{}, fmt.Errorf("stack %s has no Cluster resource", s.Name)
+	}
+	if component.Outputs[stack.AppliedOutput] == nil {
+		return stack.Config{}, hint.Wrap(fmt.Errorf("no update has recorded the inputs of cluster %s", component.Name()),
+			"run pulumi up, which also runs the preflight checks")
+	}
+	applied, err := s.Applied(ctx)
+	if err != nil {
+		return stack.Config{}, err
+	}
+	config, err := stack.ParseApplied(src, applied, component.Name(), s.Store.StateFile())
+	if err != nil {
+		return config, fmt.Errorf("the applied inputs of cluster %s are not valid on this host: %w", component.Name(), err)
+	}
+	return config, nil
 }
 
 // describedBy returns the cluster from the outputs of a Cluster resource.

@@ -120,7 +120,9 @@ func (a commands) diagnoseCluster(ctx context.Context, r *doctor.Report, s *opsc
 		r.RequireUpdate()
 	}
 	r.Mounts(found.Machines)
-	r.Preflight(ctx, s, found, checks, a.preflightSubjects)
+	r.Preflight(ctx, s, found, checks, func() ([]preflight.Subject, []string, error) {
+		return a.preflightSubjects(ctx)
+	})
 	a.checkQuorum(ctx, r, s, update != nil)
 	r.Disks(found) // a full disk can cause all the following problems
 	r.Causes(checks)
@@ -142,7 +144,7 @@ func (a commands) diagnoseCluster(ctx context.Context, r *doctor.Report, s *opsc
 }
 
 // preflightSubjects returns the stack file's requirements for the machines, and the checks that it disables.
-func (a commands) preflightSubjects() (subjects []preflight.Subject, skip []string, err error) {
+func (a commands) preflightSubjects(ctx context.Context) (subjects []preflight.Subject, skip []string, err error) {
 	if a.Inventory != "" {
 		return nil, nil, errors.New("an inventory does not list them")
 	}
@@ -150,7 +152,7 @@ func (a commands) preflightSubjects() (subjects []preflight.Subject, skip []stri
 	if err != nil {
 		return nil, nil, err
 	}
-	config, err := a.ReadConfig(p)
+	config, err := a.DeclaredConfig(ctx, p)
 	if err != nil {
 		return nil, nil, errors.New("the stack file is invalid, or does not declare the machines")
 	}
@@ -230,7 +232,7 @@ func (a commands) programs(r *doctor.Report, p drive.Project) *drive.Stack {
 	if err != nil {
 		r.Check("stack", "state", err, "", "see docs/data.md")
 	} else if err := s.CheckPassphrase(); err != nil {
-		r.Check("stack", "passphrase", err, "", "restore .weir/passphrase from a backup or a colleague; only if it is permanently lost, run `ops secret reset`")
+		r.Check("stack", "passphrase", err, "", "see docs/ssh.md#the-passphrase")
 	}
 	return s
 }

@@ -29,13 +29,25 @@ func subject(words []string) string {
 
 // selectsCluster reports whether the commands with a subject accept --cluster.
 func selectsCluster(command string) bool {
-	return slices.Contains(clusterCommands, command) || slices.Contains([]string{"user", "env", "doctor", "support-bundle", "inventory", "certificate", "repair"}, command)
+	others := []string{
+		"user", "env", "doctor", "support-bundle", "inventory", "certificate", "repair", "preflight", "fetch",
+	}
+	return slices.Contains(clusterCommands, command) || slices.Contains(others, command)
 }
+
+// Messages name the stack file as the place of a declaration. For a Cluster resource, that place is the program.
+const (
+	stackFileTerm = "the stack file"
+	programTerm   = "the program"
+)
 
 // renderCommands rewrites the commands in a message so that they can be run as printed, and act on the same cluster.
 func renderCommands(a *app.App, text string) string {
 	if a.IsClient() {
 		text = markStackCommands(text)
+	}
+	if strings.Contains(text, stackFileTerm) && !a.Offline && a.SelectsClusterResource() {
+		text = strings.ReplaceAll(text, stackFileTerm, programTerm)
 	}
 	return hint.Render(text, func(c hint.Command) string {
 		if a.IsClient() { // outside a checkout

@@ -19,7 +19,7 @@ import (
 func RenderForPulumi(text string, t hint.Target) string {
 	a := &app.App{Console: &ui.Console{}, Stack: t.Stack, ClusterName: t.Resource}
 	if t.Resource != "" {
-		text = strings.NewReplacer("the stack file", "the program", "`ops migrate rollback`", "kafka.mode: zookeeper and `ops up`").Replace(text)
+		text = strings.NewReplacer(stackFileTerm, programTerm, "`ops migrate rollback`", "kafka.mode: zookeeper and `ops up`").Replace(text)
 		// A replacement adopts the brokers without their state, and keeps the state of the program's other resources.
 		text = forgetAndUpdate.ReplaceAllLiteralString(text, pulumiCommand("up", t)+" --replace "+remote.Quote("**:Kafka::"+t.Resource+"/kafka"))
 	}

@@ -36,7 +36,7 @@ func Execute(ctx context.Context, args []string, routes func() (subnet.Routing, 
 	root.SetArgs(args)
 	root.SetOut(out)
 	root.SetErr(errOut)
-	err := root.ExecuteContext(a.WithJournal(a.Network.WithDistance(ctx)))
+	command, err := root.ExecuteContextC(a.WithJournal(a.Network.WithDistance(ctx)))
 	var code exit.Code
 	switch {
 	case err == nil:
@@ -44,7 +44,7 @@ func Execute(ctx context.Context, args []string, routes func() (subnet.Routing, 
 	case errors.As(err, &code):
 		return code
 	}
-	a.Console.Fail(hint.Message(err))
+	a.Console.Fail(hint.Message(withAlternative(err, command)))
 	if !a.CommandStarted || errors.As(err, new(exit.UsageError)) {
 		return exit.InvalidUsage
 	}

@@ -52,7 +52,8 @@ KAFKA_CA_PEM holds the CA certificate itself. On a local engine, a container can
 KAFKA_CA_FILE, or KAFKA_CLIENTS_DIR at the same path. GOFLAGS gains -count=1, so that go test
 reuses no result.
 
-With --like or --include, the cluster has the declared topics, users and ACLs. Only files are read.
+With --like or --include, the cluster has the declared topics, users and ACLs. Only files are read,
+or the state of a Cluster resource.
 If users are declared, KAFKA_FIXTURES_USER and KAFKA_FIXTURES_PASSWORD belong to an additional
 administrator, for preparing test data.
 If the command fails, the denied requests are printed with the lines that would allow them.

@@ -84,9 +84,12 @@ func (a commands) preflight(ctx context.Context, stackFile string) (preflight.Re
 	if err != nil {
 		return preflight.Report{}, err
 	}
-	config, err := a.ReadConfig(p)
+	config, err := a.DeclaredConfig(ctx, p)
 	if err != nil {
 		return preflight.Report{}, err
+	}
+	if a.SelectsClusterResource() {
+		return a.preflightDeployed(ctx, config, p.Root)
 	}
 	if config.Secrets != (stack.Secrets{}) { // the parsed config only has placeholders for secrets
 		s, err := a.Engine(p)
@@ -98,6 +101,27 @@ func (a commands) preflight(ctx context.Context, stackFile string) (preflight.Re
 		}
 	}
 	return a.runPreflight(ctx, config, p.Root)
+}
+
+// preflightDeployed is like runPreflight, but connects as the other commands do. Only the inventory of a Cluster
+// resource has all its SSH secrets and host keys.
+func (a commands) preflightDeployed(ctx context.Context, config stack.Config, root string) (preflight.Report, error) {
+	cluster, err := a.Cluster(ctx)
+	if err != nil {
+		return preflight.Report{}, err
+	}
+	subjects, err := config.Subjects(root)
+	if err != nil {
+		return preflight.Report{}, err
+	}
+	for i := range subjects {
+		m, err := cluster.Machine(subjects[i].Host.Name)
+		if err != nil {
+			return preflight.Report{}, err
+		}
+		subjects[i].Host = m.Host
+	}
+	return a.checkSubjects(ctx, config, subjects)
 }
 
 // readStackFile reads a stack file outside any project. Its secrets cannot be decrypted, and relative paths are
@@ -208,6 +232,12 @@ func (a commands) runPreflight(ctx context.Context, config stack.Config, root st
 	if err != nil {
 		return preflight.Report{}, err
 	}
+	return a.checkSubjects(ctx, config, subjects)
+}
+
+func (a commands) checkSubjects(
+	ctx context.Context, config stack.Config, subjects []preflight.Subject,
+) (preflight.Report, error) {
 	pool := a.Connections().Machines(opsconn.Interactive())
 	connect := func(h remote.Host) remote.Runner { return pool.On(h) }
 	return preflight.Run(ctx, connect, config.Name, subjects, preflight.Options{Skip: config.OS.SkipChecks}), ctx.Err()

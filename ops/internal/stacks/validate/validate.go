@@ -78,6 +78,10 @@ func problems(file string, list problem.List) (all []Problem) {
 // the partial result.
 func Run(ctx context.Context, p drive.Project, name, against string) (Document, error) {
 	d, file := Document{Stack: name, Against: against}, filepath.Base(p.StackFile(name))
+	if declaredByProgram(p, name) {
+		return d, exit.Usage(hint.Wrap(fmt.Errorf("the project's Pulumi program declares stack %s", name),
+			"to check the program and see its changes, run pulumi preview --diff"))
+	}
 	now, err := load(p, name, func(file string) ([]byte, error) { return os.ReadFile(filepath.Join(p.Root, file)) }, stack.FilesIn(p.Root))
 	if errors.Is(err, fs.ErrNotExist) {
 		others, _ := p.Declared(name)
@@ -95,6 +99,16 @@ func Run(ctx context.Context, p drive.Project, name, against string) (Document, 
 	}
 	err = d.compare(ctx, p, now)
 	return d, err
+}
+
+// declaredByProgram reports whether only the project's own program can declare the stack's cluster.
+func declaredByProgram(p drive.Project, name string) bool {
+	text, err := os.ReadFile(p.StackFile(name))
+	if err != nil || !p.HasOwnProgram() {
+		return false // Run reports an unreadable file
+	}
+	_, declared, err := stack.Besides(text)
+	return err == nil && !declared
 }
 
 // load parses a stack file from the project's files. Unlike its included files, it may be a symbolic link.

@@ -32,7 +32,7 @@ const progressInterval = 20 * time.Second
 // start leaves nothing behind if it fails.
 func start(ctx context.Context, first keeper.Request, routes func() (subnet.Routing, error)) (c cluster, err error) {
 	o := first.Options
-	d, err := declare(o)
+	d, err := declare(ctx, o)
 	if err != nil {
 		return c, err
 	}

@@ -2,6 +2,7 @@ package temporary
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -29,12 +30,12 @@ type model struct {
 }
 
 // readModel returns nil if the options name no file.
-func readModel(o keeper.Options) (*model, error) {
+func readModel(ctx context.Context, o keeper.Options) (*model, error) {
 	switch {
 	case o.Like != "" && len(o.Include) > 0:
 		return nil, errors.New("--like and --include cannot be combined, because a stack lists its own included files")
 	case o.Like != "":
-		return readStack(o.Like)
+		return readStack(ctx, o.Like)
 	case len(o.Include) > 0:
 		return readTeamFiles(o.Include)
 	}
@@ -42,12 +43,15 @@ func readModel(o keeper.Options) (*model, error) {
 }
 
 // readStack accepts a stack's name, or the path of its file.
-func readStack(like string) (*model, error) {
+func readStack(ctx context.Context, like string) (*model, error) {
 	file, name := like, strings.TrimPrefix(strings.TrimSuffix(filepath.Base(like), filepath.Ext(like)), "Pulumi.")
 	if ext := filepath.Ext(like); ext != ".yaml" && ext != ".yml" {
 		p, err := drive.Find(app.ProjectDir())
 		if err != nil { // an application's repository may have only the stack file
 			p.Root = "."
+		}
+		if m, err := readClusterResource(ctx, p, like); m != nil || err != nil {
+			return m, err
 		}
 		file, name = p.StackFile(like), like
 	}
@@ -56,7 +60,8 @@ func readStack(like string) (*model, error) {
 		return nil, hint.Wrap(fmt.Errorf("cannot read stack %s: %w", name, err), "pass the NAME of a file Pulumi.NAME.yaml in this project, or its path")
 	}
 	if _, declared, err := stack.Besides(text); !declared && err == nil {
-		return nil, hint.Wrap(fmt.Errorf("%s declares no cluster", file), "for a team's file, or one that a Cluster resource includes, use --include")
+		return nil, hint.Wrap(fmt.Errorf("%s declares no cluster", file),
+			"for a team's file, use --include; for a Cluster resource, run pulumi up, and pass the stack's name")
 	}
 	m := &model{name: "stack " + name, files: []string{file}}
 	if m.Config, err = stack.ParseFile(stack.Source{Stack: name, Root: filepath.Dir(file), Home: "~", Offline: true}, text); err != nil {
@@ -68,6 +73,35 @@ func readStack(like string) (*model, error) {
 		m.files = append(m.files, filepath.Join(filepath.Dir(file), included.Name))
 	}
 	return m, nil
+}
+
+// readClusterResource returns the last applied inputs of a stack's Cluster resource. It returns nil if the stack has
+// none, or if its file declares a cluster.
+func readClusterResource(ctx context.Context, p drive.Project, name string) (*model, error) {
+	text, _ := os.ReadFile(p.StackFile(name)) // a program's stack needs no file
+	if _, declared, _ := stack.Besides(text); declared || !p.HasOwnProgram() {
+		return nil, nil
+	}
+	s, err := drive.New(p, name, nil, func(string) {})
+	if err != nil {
+		return nil, err
+	}
+	component, err := s.State().Component("")
+	if err != nil {
+		return nil, hint.Wrap(fmt.Errorf("stack %s has several clusters", name),
+			"move one cluster's topics and users to a team file, and use --include")
+	}
+	if component == nil {
+		return nil, nil
+	}
+	config, err := s.ComponentConfig(ctx, stack.Source{Stack: name, Root: p.Root, Home: "~", Offline: true})
+	if err != nil {
+		return nil, err
+	}
+	if config.Kafka == nil {
+		return nil, fmt.Errorf("cluster %s has no kafka section", component.Name())
+	}
+	return &model{Config: config, name: "stack " + name, files: []string{s.Store.StateFile()}}, nil
 }
 
 // readTeamFiles parses the files as part of a stack that supports everything that they can declare.

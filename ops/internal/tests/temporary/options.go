@@ -2,6 +2,7 @@ package temporary
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -31,8 +32,8 @@ type declaration struct {
 }
 
 // declare validates the options, and reads the files that they name.
-func declare(o keeper.Options) (d declaration, err error) {
-	model, err := readModel(o)
+func declare(ctx context.Context, o keeper.Options) (d declaration, err error) {
+	model, err := readModel(ctx, o)
 	if err != nil {
 		return d, err
 	}

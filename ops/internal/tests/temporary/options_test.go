@@ -18,7 +18,7 @@ func generate(t *testing.T, o keeper.Options, basePort int) (stack.Config, strin
 	t.Helper()
 	notes := ""
 	o.Say = func(line string) { notes += "# " + line + "\n" }
-	d, err := declare(o)
+	d, err := declare(t.Context(), o)
 	if err != nil {
 		t.Fatalf("%+v: %v", o, err)
 	}
@@ -75,7 +75,7 @@ func TestStackFile_ValidForEveryModel(t *testing.T) {
 	files, _ := filepath.Glob("../../../../infra/stack/testdata/config/*.yaml")
 	copied := 0
 	for _, file := range files {
-		m, err := readStack(file)
+		m, err := readStack(t.Context(), file)
 		if err != nil {
 			continue // it is invalid, or has no brokers
 		}
@@ -113,7 +113,7 @@ func TestOptions_RejectsInvalid(t *testing.T) {
 		"--include: absent.yaml":            {Include: []string{"absent.yaml"}},
 	} {
 		o.Say = func(string) {}
-		if _, err := declare(o); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := declare(t.Context(), o); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%+v: got %v, want %q", o, err, want)
 		}
 	}
