@@ -124,7 +124,7 @@ func parseCluster(t *testing.T, cluster string) config.Config {
 	return c
 }
 
-// setOtherValue changes a value. The result need not be valid, but a machine's name becomes that of another machine.
+// setOtherValue changes a value. The result need not be valid, but a machine name is replaced by another one.
 func setOtherValue(v reflect.Value) {
 	const step = 7 // adding 1 to an unset number would often give its default
 	switch {
@@ -193,7 +193,7 @@ func (l *layers) NewResource(args pulumi.MockResourceArgs) (string, resource.Pro
 	return args.Name, outputs, err
 }
 
-// specOfInputs returns what the provider passes to package provision for a resource.
+// specOfInputs returns the spec that the provider builds from the inputs of a resource.
 func specOfInputs(kind string, inputs property.Map) (any, error) {
 	switch kind {
 	case "Host":
