@@ -2,7 +2,6 @@ package fetch
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 
 	"github.com/IBM/sarama"
@@ -18,7 +17,8 @@ func Range(ctx context.Context, client sarama.Client, topic string, partition in
 	defer stop()
 	chunks, done := make(chan Chunk), make(chan error, 1)
 	place := Position{Topic: topic, Partition: partition, Next: from, LeaderEpoch: noEpoch}
-	go func() { done <- NewReader(client, place, slog.New(slog.DiscardHandler)).Run(ctx, chunks) }()
+	reader := NewReader(client, place, slog.New(slog.DiscardHandler))
+	go func() { done <- reader.runUntil(ctx, chunks, until) }()
 	for {
 		select {
 		case chunk := <-chunks:
@@ -30,14 +30,6 @@ func Range(ctx context.Context, client sarama.Client, topic string, partition in
 			if records.Err() != nil {
 				return records.Err()
 			}
-			if chunk.Next < until {
-				continue
-			}
-			stop()
-			if err := <-done; !errors.Is(err, context.Canceled) {
-				return err
-			}
-			return nil
 		case err := <-done:
 			return err
 		}

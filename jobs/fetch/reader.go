@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"sync/atomic"
 	"time"
 
@@ -108,8 +109,14 @@ func (r *Reader) LastResponse() time.Time {
 // continue without losing records. Transient errors, such as a missing leader or a failed connection, are
 // logged and retried indefinitely.
 func (r *Reader) Run(ctx context.Context, out chan<- Chunk) error {
+	return r.runUntil(ctx, out, math.MaxInt64)
+}
+
+// runUntil is like Run, but returns nil after the chunk that reaches an offset. No request is then in flight, so the
+// connection can be used again.
+func (r *Reader) runUntil(ctx context.Context, out chan<- Chunk, until int64) error {
 	defer r.disconnect()
-	for {
+	for r.pos.Next < until {
 		chunk, err := r.fetch(ctx)
 		if ctx.Err() != nil {
 			return ctx.Err()
@@ -132,6 +139,7 @@ func (r *Reader) Run(ctx context.Context, out chan<- Chunk) error {
 			return ctx.Err()
 		}
 	}
+	return nil
 }
 
 // fetch sends one Fetch request to the leader.

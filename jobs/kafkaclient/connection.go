@@ -19,6 +19,8 @@ import (
 type Connection struct {
 	net.Conn
 	Broker *sarama.Broker
+	// versions holds the API versions from the handshake. It is nil if there was none.
+	versions []sarama.ApiVersionsResponseKey
 }
 
 // Dial opens a raw connection to the broker at address.
@@ -30,7 +32,11 @@ func Dial(address string, config *sarama.Config) (*Connection, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Connection{capture.conn, broker}, nil
+	c := &Connection{Conn: capture.conn.Conn, Broker: broker}
+	if config.ApiVersionsRequest {
+		c.versions = capture.conn.versions()
+	}
+	return c, nil
 }
 
 // Connect opens a sarama connection to the broker at address.
@@ -47,11 +53,14 @@ func (c *Connection) Close() error { return c.Broker.Close() }
 
 // HighestVersion returns the highest version of an API between oldest and newest that the broker supports.
 func (c *Connection) HighestVersion(key, oldest, newest int16) (int16, error) {
-	response, err := c.Broker.ApiVersions(&sarama.ApiVersionsRequest{})
-	if err != nil {
-		return 0, fmt.Errorf("get API versions from %s: %w", c.Broker.Addr(), err)
+	if c.versions == nil {
+		response, err := c.Broker.ApiVersions(&sarama.ApiVersionsRequest{})
+		if err != nil {
+			return 0, fmt.Errorf("get API versions from %s: %w", c.Broker.Addr(), err)
+		}
+		c.versions = response.ApiKeys
 	}
-	for _, k := range response.ApiKeys {
+	for _, k := range c.versions {
 		if k.ApiKey == key && k.MinVersion <= newest && k.MaxVersion >= oldest {
 			return min(k.MaxVersion, newest), nil
 		}
@@ -62,7 +71,7 @@ func (c *Connection) HighestVersion(key, oldest, newest int16) (int16, error) {
 // capturingDialer dials the way sarama would, and keeps a reference to the connection.
 type capturingDialer struct {
 	config *sarama.Config
-	conn   net.Conn
+	conn   *handshakeRecorder
 }
 
 // Dial implements proxy.Dialer.
@@ -76,8 +85,11 @@ func (d *capturingDialer) Dial(network, address string) (c net.Conn, err error) 
 	if err == nil && n.TLS.Enable {
 		c, err = handshakeTLS(c, address, n.TLS.Config, n.ReadTimeout)
 	}
-	d.conn = c
-	return c, err
+	if err != nil {
+		return nil, err
+	}
+	d.conn = &handshakeRecorder{Conn: c}
+	return d.conn, nil
 }
 
 func handshakeTLS(c net.Conn, address string, config *tls.Config, timeout time.Duration) (net.Conn, error) {

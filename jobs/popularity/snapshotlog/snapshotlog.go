@@ -65,7 +65,7 @@ func (l Log) offsets(ctx context.Context, at int64) (Offsets, error) {
 // Read visits the retained records from the given offsets to the end, and returns the offsets at which to continue.
 func (l Log) Read(ctx context.Context, from Offsets, visit func(*fetch.Record)) (Offsets, error) {
 	ends, err := l.Ends(ctx)
-	if err == nil {
+	if err == nil && !maps.Equal(from, ends) {
 		_, err = l.read(ctx, from, ends, visit)
 	}
 	if err != nil {
