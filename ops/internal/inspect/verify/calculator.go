@@ -29,26 +29,37 @@ const (
 	recountLimit = 100_000
 )
 
+// newWatch reads the state of a calculator's topics.
+func (c *checker) newWatch(ctx context.Context, job inventory.Job) (*recount.Watch, error) {
+	client, err := c.Client(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return recount.NewWatch(ctx, client, job, recountLimit)
+}
+
 // checkCalculator reads a calculator's snapshots and recounts the records that they claim to cover. The totals
 // must match exactly for each partition and page. It returns the observed snapshots, or nil if it could not
 // read any.
-func checkCalculator(ctx context.Context, c *checker, job inventory.Job, r *recorder) *recount.Watch {
+func checkCalculator(
+	ctx context.Context, c *checker, job inventory.Job, watch pending[*recount.Watch], r *recorder,
+) *recount.Watch {
 	if job.SnapshotTopic == "" {
 		r.note("job %s does not publish snapshots; only its systemd unit was checked", job.Name)
 		return nil
 	}
 	expected := fmt.Sprintf("snapshots of topic %s in topic %s that match a recount", job.Topic, job.SnapshotTopic)
+	w, err := watch()
+	if err != nil {
+		r.fail(c.jobFinding(job, expected, "%v", err).WithCause(err, report.AllBrokers))
+		return nil
+	}
 	client, err := c.Client(ctx)
 	if err != nil {
 		r.fail(c.jobFinding(job, expected, "%v", err).WithCause(err, report.AllBrokers))
 		return nil
 	}
-	input, err := recount.ReadBounds(ctx, client, job.Topic)
-	if err != nil {
-		r.fail(c.jobFinding(job, expected, "%v", err).WithCause(err, report.AllBrokers))
-		return nil
-	}
-	w := &recount.Watch{Job: job, Input: input, Spans: recount.NewSpans(input.Start, recountLimit), ExpectsInput: c.hasProducer(job.Topic)}
+	w.ExpectsInput = c.hasProducer(job.Topic)
 	margin := calculatorMargin
 	if jobs := components.JobsOf(job.Kind); jobs != nil {
 		margin = jobs.PublishMargin
@@ -59,7 +70,9 @@ func checkCalculator(ctx context.Context, c *checker, job inventory.Job, r *reco
 		return nil
 	}
 	r.fail(c.evalWatch(*w, limit)...)
+	recent := c.startRecent(ctx, job.Topic) // only now, because a new topic may just have received its first records
 	c.recountIncrements(ctx, client, w, r)
+	checkRejected(job, recent, r)
 	return w
 }
 
@@ -81,16 +94,31 @@ func (c *checker) evalWatch(w recount.Watch, limit time.Duration) (f []report.Fi
 
 // recountIncrements recounts each span, and compares the result with the published increments.
 func (c *checker) recountIncrements(ctx context.Context, client sarama.Client, w *recount.Watch, r *recorder) {
-	read := 0
-	for _, p := range slices.Sorted(maps.Keys(w.Spans.ByPartition)) {
+	r.setActivity("recounting the latest increments of topic %s", w.Job.Topic)
+	type increments struct {
+		counted *recount.Recount
+		read    int
+		newest  int64
+		err     error
+	}
+	partitions := slices.Sorted(maps.Keys(w.Spans.ByPartition))
+	results := readEach(partitions, func(p int32) increments {
 		one := w.Spans.ByPartition[p]
-		r.setActivity("recounting %s-%d from offset %d to %d", w.Job.Topic, p, one.From, one.Until)
-		counted, newest := one.NewRecount(), int64(0)
-		err := records.Range{Topic: w.Job.Topic, Partition: p, From: one.From, To: one.Until}.Read(ctx, client, func(m *sarama.ConsumerMessage) {
-			if read++; counted.Add(m.Offset, m.Value) {
-				newest = max(newest, m.Timestamp.UnixMilli())
+		result := increments{counted: one.NewRecount()}
+		span := records.Range{Topic: w.Job.Topic, Partition: p, From: one.From, To: one.Until}
+		result.err = span.Read(ctx, client, func(m *sarama.ConsumerMessage) {
+			result.read++
+			if result.counted.Add(m.Offset, m.Value) {
+				result.newest = max(result.newest, m.Timestamp.UnixMilli())
 			}
 		})
+		return result
+	})
+	read := 0
+	for i, p := range partitions {
+		one := w.Spans.ByPartition[p]
+		counted, err := results[i].counted, results[i].err
+		read += results[i].read
 		switch diff := cmp.Or(recount.DescribeMismatch(one.Claimed, counted.Pages), one.Jump); {
 		case records.IsOffsetDeleted(err):
 			r.fail(report.Unchecked(w.Job.Machine, "the totals of job "+w.Job.Name, fmt.Errorf("retention deleted offset %d of partition %d during the recount", one.From, p)))
@@ -99,7 +127,7 @@ func (c *checker) recountIncrements(ctx context.Context, client sarama.Client, w
 		case diff != "":
 			r.fail(c.wrongTotals(w.Job, p, one.From, one.Until, diff))
 		}
-		w.Record(p, counted, newest)
+		w.Record(p, counted, results[i].newest)
 	}
 	if w.ExpectsInput && w.Spans.Records() > 0 && read == 0 {
 		r.fail(c.jobFinding(w.Job, "recountable messages between two snapshots", "none of the %d messages could be recounted", w.Spans.Records()))

@@ -58,14 +58,20 @@ type cleanerState struct {
 // the broker started.
 func checkCleaner(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("inspecting the log cleaners")
+	brokers := brokerMachines(c.cluster)
+	reported := map[string]pending[cleanerState]{}
+	for _, name := range brokers {
+		reported[name] = inBackground(func() (cleanerState, error) { return c.queryCleaner(ctx, c.machine(name)) })
+	}
 	states, err := c.states(ctx, time.Time{})
 	if err != nil {
 		return
 	}
-	brokers := brokerMachines(c.cluster)
 	r.addMachines(brokers...)
 	states = slices.DeleteFunc(slices.Clone(states), func(m status.Machine) bool { return !slices.Contains(brokers, m.Name) })
-	found, errs := parallel.Try(states, func(m status.Machine) (cleanerState, error) { return c.inspectCleaner(ctx, m) })
+	found, errs := parallel.Try(states, func(m status.Machine) (cleanerState, error) {
+		return c.inspectCleaner(ctx, m, reported[m.Name])
+	})
 	threads := 0
 	for i, m := range states {
 		if errs[i] != nil {
@@ -78,19 +84,28 @@ func checkCleaner(ctx context.Context, c *checker, r *recorder) {
 	r.summarize("%s running, no uncleanable partition found", phrase.Count(threads, "thread"))
 }
 
-// inspectCleaner queries the broker first, because it responds only after it has started its cleaner.
-func (c *checker) inspectCleaner(ctx context.Context, m status.Machine) (s cleanerState, err error) {
-	if m.Err != nil {
-		return s, m.Err
-	}
+// queryCleaner returns what a broker's settings and metrics say about its cleaner.
+func (c *checker) queryCleaner(ctx context.Context, m inventory.Machine) (s cleanerState, err error) {
 	if s.configured, err = c.configuredCleaners(ctx, m.Name); err != nil {
 		return s, err
 	}
-	if s.complete = s.configured == 0; s.complete {
-		return s, nil
-	}
-	if len(c.cluster.Watchers) > 0 {
+	s.complete = s.configured == 0
+	if !s.complete && len(c.cluster.Watchers) > 0 {
 		s.counted, s.complete = monitoring.UncleanablePartitions(ctx, c.On(m.Name), m.Address)
+	}
+	return s, nil
+}
+
+// inspectCleaner waits for the broker first, because it responds only after it has started its cleaner.
+func (c *checker) inspectCleaner(
+	ctx context.Context, m status.Machine, reported pending[cleanerState],
+) (cleanerState, error) {
+	if m.Err != nil {
+		return cleanerState{}, m.Err
+	}
+	s, err := reported()
+	if err != nil || s.configured == 0 {
+		return s, err
 	}
 	search := c.scaled(journalSearchLimit)
 	if s.complete && s.counted == 0 {

@@ -31,9 +31,13 @@ func (c *checker) checkJobFiles(ctx context.Context, job inventory.Job, r *recor
 		}
 		var err error
 		crashed = u.Down() || u.CrashLooping()
+		var state pending[stateResponse]
+		if u.Running() && job.Kind == kindCalculator && job.MetricsAddress != "" {
+			state = inBackground(func() (stateResponse, error) { return c.queryState(ctx, job) })
+		}
 		problem, err = jobprobe.Run(ctx, c.On(job.Machine), job, crashed)
-		if err == nil && problem.Fix == "" && u.Running() && job.Kind == kindCalculator && job.MetricsAddress != "" {
-			problem, err = c.queryState(ctx, job, r)
+		if err == nil && problem.Fix == "" && state != nil {
+			problem, err = evalState(job, state, r)
 			crashed = false
 		}
 		switch what := "the files of job " + job.Name; {
@@ -55,11 +59,24 @@ func (c *checker) checkJobFiles(ctx context.Context, job inventory.Job, r *recor
 	return problem.Fix != ""
 }
 
+// stateResponse is a calculator's response to queryState.
+type stateResponse struct {
+	code int
+	text string
+}
+
 // queryState has a running calculator compare its files with the data that it has written.
-func (c *checker) queryState(ctx context.Context, job inventory.Job, r *recorder) (jobprobe.Problem, error) {
+func (c *checker) queryState(ctx context.Context, job inventory.Job) (stateResponse, error) {
 	const maxTextBytes = 1000
 	code, body, err := c.Get(ctx, job.Machine, job.MetricsAddress, request.StatePath)
 	text := remote.Plain(strings.TrimSpace(string(body[:min(len(body), maxTextBytes)])))
+	return stateResponse{code, text}, err
+}
+
+// evalState returns the problem that a calculator has found with its files.
+func evalState(job inventory.Job, state pending[stateResponse], r *recorder) (jobprobe.Problem, error) {
+	response, err := state()
+	code, text := response.code, response.text
 	switch {
 	case err != nil, code == http.StatusOK:
 	case code == request.StatusDamaged:

@@ -36,7 +36,8 @@ func TestQueryState(t *testing.T) {
 			}
 			defer s.Close()
 			var r recorder
-			problem, err := (&checker{Session: s}).queryState(t.Context(), job, &r)
+			state := func() (stateResponse, error) { return (&checker{Session: s}).queryState(t.Context(), job) }
+			problem, err := evalState(job, state, &r)
 			if got := fmt.Sprintf("fix %q, %d warnings, error %v", problem.Fix, len(r.warnings), err); !strings.HasPrefix(got, want) {
 				t.Errorf("status %d: got %s, want %s", code, got, want)
 			}

@@ -35,6 +35,10 @@ func checkJobs(whole context.Context, c *checker, r *recorder) {
 	ctx, cancel := context.WithTimeout(whole, c.scaled(jobsLimit)) // only the recount may take longer
 	defer cancel()
 	r.setActivity("waiting for jobs to make progress")
+	reads := make([]jobReads, len(c.cluster.Jobs))
+	for i, job := range c.cluster.Jobs {
+		reads[i] = c.startReads(ctx, job)
+	}
 	states, _ := c.states(ctx, time.Time{}) // fails only if the check has timed out
 	var wg sync.WaitGroup
 	watches := make([]*recount.Watch, len(c.cluster.Jobs))
@@ -45,8 +49,9 @@ func checkJobs(whole context.Context, c *checker, r *recorder) {
 		}
 		r.addMachines(job.Machine)
 		wg.Go(func() {
-			if watches[i] = c.checkJob(ctx, job, r); watches[i] != nil || c.passive && job.SnapshotTopic != "" {
-				c.checkRejected(ctx, job, r)
+			watches[i] = c.checkJob(ctx, job, reads[i].watch, r)
+			if reads[i].recent != nil {
+				checkRejected(job, reads[i].recent, r)
 			}
 		})
 	}
@@ -68,6 +73,24 @@ func checkJobs(whole context.Context, c *checker, r *recorder) {
 	r.summarize("%s", summary)
 }
 
+// jobReads holds the reads from Kafka that overlap the inspection of a job's unit and files. They are nil if the job
+// does not need them, and their results are unused if it turns out to be stopped.
+type jobReads struct {
+	watch  pending[*recount.Watch]
+	recent pending[[]recentRecord]
+}
+
+func (c *checker) startReads(ctx context.Context, job inventory.Job) (reads jobReads) {
+	switch {
+	case job.SnapshotTopic == "":
+	case c.passive:
+		reads.recent = c.startRecent(ctx, job.Topic)
+	case job.Kind == kindCalculator || components.JobsOf(job.Kind) != nil:
+		reads.watch = inBackground(func() (*recount.Watch, error) { return c.newWatch(ctx, job) })
+	}
+	return reads
+}
+
 // distinctResults returns one watch for each snapshot topic, which the instances of a calculator share.
 func distinctResults(watches []*recount.Watch) (all []*recount.Watch) {
 	for _, w := range watches {
@@ -79,7 +102,9 @@ func distinctResults(watches []*recount.Watch) (all []*recount.Watch) {
 }
 
 // checkJob checks a job that was not stopped. It returns the observed snapshots, or nil if there are none.
-func (c *checker) checkJob(ctx context.Context, job inventory.Job, r *recorder) *recount.Watch {
+func (c *checker) checkJob(
+	ctx context.Context, job inventory.Job, watch pending[*recount.Watch], r *recorder,
+) *recount.Watch {
 	if jobprobe.Supports(job) && c.checkJobFiles(ctx, job, r) || c.passive {
 		return nil
 	}
@@ -90,9 +115,9 @@ func (c *checker) checkJob(ctx context.Context, job inventory.Job, r *recorder) 
 		checkProducer(ctx, c, job, r)
 	case job.Kind == kindCalculator:
 		wg.Go(func() { checkPage(ctx, c, job, r) })
-		return checkCalculator(ctx, c, job, r)
+		return checkCalculator(ctx, c, job, watch, r)
 	case components.JobsOf(job.Kind) != nil && job.SnapshotTopic != "": // weir's own calculator rather than a user's program
-		return checkCalculator(ctx, c, job, r)
+		return checkCalculator(ctx, c, job, watch, r)
 	}
 	return nil
 }

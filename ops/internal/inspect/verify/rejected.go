@@ -12,7 +12,7 @@ import (
 
 	"weir/jobs/behavior"
 	"weir/jobs/fetch"
-	"weir/ops/internal/inspect/verify/recount"
+	"weir/ops/internal/topics/records"
 	"weir/provision/inventory"
 	"weir/provision/message/phrase"
 	"weir/provision/remote/timeout"
@@ -40,11 +40,18 @@ func classify(r *fetch.Record) recentRecord {
 	return recentRecord{r.Time, err, string(r.Value[:min(len(r.Value), maxExampleBytes)])}
 }
 
+// startRecent starts to read the recent records of a topic.
+func (c *checker) startRecent(ctx context.Context, topic string) pending[[]recentRecord] {
+	return inBackground(func() ([]recentRecord, error) {
+		ctx, cancel := context.WithTimeout(ctx, c.scaled(recentLimit))
+		defer cancel()
+		return timeout.Bounded(ctx, func() ([]recentRecord, error) { return c.readRecent(ctx, topic) })
+	})
+}
+
 // checkRejected warns if most recent records of a calculator's input are not visits.
-func (c *checker) checkRejected(ctx context.Context, job inventory.Job, r *recorder) {
-	ctx, cancel := context.WithTimeout(ctx, c.scaled(recentLimit))
-	defer cancel()
-	recent, err := timeout.Bounded(ctx, func() ([]recentRecord, error) { return c.readRecent(ctx, job.Topic) })
+func checkRejected(job inventory.Job, read pending[[]recentRecord], r *recorder) {
+	recent, err := read()
 	if err != nil {
 		r.note("job %s: the format of the recent records was not checked: %v", job.Name, err)
 	} else if text := describeRejected(recent); text != "" {
@@ -57,17 +64,30 @@ func (c *checker) readRecent(ctx context.Context, topic string) (all []recentRec
 	if err != nil {
 		return nil, err
 	}
-	input, err := recount.ReadBounds(ctx, client, topic)
-	for _, p := range slices.Sorted(maps.Keys(input.End)) {
-		if err == nil {
-			err = fetch.Range(ctx, client, topic, p, max(input.Start[p], input.End[p]-recentRecords), input.End[p], func(r *fetch.Record) {
-				if r.Value != nil {
-					all = append(all, classify(r))
-				}
-			})
-		}
+	input, err := records.ReadBounds(ctx, client, topic)
+	if err != nil {
+		return nil, err
 	}
-	return all, err
+	type tail struct {
+		records []recentRecord
+		err     error
+	}
+	tails := readEach(slices.Sorted(maps.Keys(input.End)), func(p int32) (t tail) {
+		from := max(input.Start[p], input.End[p]-recentRecords)
+		t.err = fetch.Range(ctx, client, topic, p, from, input.End[p], func(r *fetch.Record) {
+			if r.Value != nil {
+				t.records = append(t.records, classify(r))
+			}
+		})
+		return t
+	})
+	for _, t := range tails {
+		if t.err != nil {
+			return nil, t.err
+		}
+		all = append(all, t.records...)
+	}
+	return all, nil
 }
 
 // describeRejected gives the most frequent reason with an example. It returns "" unless most recent records are rejected.

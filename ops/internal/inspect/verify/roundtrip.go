@@ -2,6 +2,7 @@ package verify
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -59,10 +60,7 @@ func (c *checker) probePartitions(ctx context.Context) ([]partitionProbe, error)
 	p, err := c.probeResults.since(ctx, time.Time{}, func() (p probeResult) {
 		ctx, cancel := c.bounded(c.ctx, probeIOLimit, "timed out after")
 		defer cancel()
-		p.err = c.repairProbeTopic(ctx, topic)
-		if p.err == nil {
-			p.partitions, p.err = c.probeLeaders(ctx, topic.leaders)
-		}
+		p.partitions, p.err = c.probeLeaders(ctx, topic)
 		return p
 	})
 	if err == nil {
@@ -85,26 +83,74 @@ func (c *checker) repairProbeTopic(ctx context.Context, topic probeTopic) error 
 	return c.repairTopicConfig(ctx, found.topics[ProbeTopic], len(topic.replicas[0]))
 }
 
-func (c *checker) probeLeaders(ctx context.Context, leaders map[int32]int32) ([]partitionProbe, error) {
-	client, err := c.Client(ctx)
-	if err != nil {
-		return nil, err
+// probeLeaders prepares the topic, the producer and the end offsets concurrently, and then probes every leader.
+func (c *checker) probeLeaders(ctx context.Context, topic probeTopic) ([]partitionProbe, error) {
+	partitions := slices.Sorted(maps.Keys(topic.leaders))
+	repaired := inBackground(func() (struct{}, error) { return struct{}{}, c.repairProbeTopic(ctx, topic) })
+	ends := map[int32]pending[int64]{}
+	for _, partition := range partitions {
+		ends[partition] = inBackground(func() (int64, error) { return c.probeEnd(ctx, partition) })
 	}
-	producer, err := timeout.Bounded(ctx, func() (sarama.SyncProducer, error) {
-		return sarama.NewSyncProducer(c.cluster.Bootstrap(), probeConfig(c.Config()))
-	})
+	producer, err := timeout.Bounded(ctx, func() (*probeProducer, error) { return c.newProbeProducer(partitions) })
 	if err != nil {
 		return nil, err
 	}
 	// Close in the background, because Close waits for in-flight requests to complete or time out.
 	defer func() { go producer.Close() }()
-	return parallel.Map(slices.Sorted(maps.Keys(leaders)), func(partition int32) partitionProbe {
-		p := partitionProbe{partition: partition, leader: leaders[partition]}
-		if p.err = p.run(ctx, c.run, client, producer); len(p.acked) > 0 {
+	if _, err := repaired(); err != nil {
+		return nil, err
+	}
+	client, err := c.Client(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return parallel.Map(partitions, func(partition int32) partitionProbe {
+		p := partitionProbe{partition: partition, leader: topic.leaders[partition]}
+		p.from, p.err = ends[partition]()
+		if p.err == nil {
+			p.err = p.run(ctx, c.run, client, producer)
+		}
+		if len(p.acked) > 0 {
 			c.responders.broker(brokerMachine(c.cluster, p.leader))
 		}
 		return p
 	}), nil
+}
+
+// probeEnd returns the end offset of a partition of the probe topic.
+func (c *checker) probeEnd(ctx context.Context, partition int32) (int64, error) {
+	client, err := c.Client(ctx)
+	if err != nil {
+		return 0, err
+	}
+	return records.End(ctx, client, ProbeTopic, partition)
+}
+
+// probeProducer is a producer that owns its client.
+type probeProducer struct {
+	sarama.SyncProducer
+	client sarama.Client
+}
+
+// newProbeProducer connects to the leaders while the producer requests its ID.
+func (c *checker) newProbeProducer(partitions []int32) (*probeProducer, error) {
+	client, err := sarama.NewClient(c.cluster.Bootstrap(), probeConfig(c.Config()))
+	if err != nil {
+		return nil, err
+	}
+	for _, p := range partitions {
+		_, _ = client.Leader(ProbeTopic, p) // starts to connect; the first message reports a failure
+	}
+	producer, err := sarama.NewSyncProducerFromClient(client)
+	if err != nil {
+		return nil, errors.Join(err, client.Close())
+	}
+	return &probeProducer{producer, client}, nil
+}
+
+func (p *probeProducer) Close() error {
+	err := p.SyncProducer.Close()
+	return errors.Join(err, p.client.Close())
 }
 
 // probeConfig makes the producer idempotent if the brokers support it, so that any duplicate is the cluster's
@@ -121,11 +167,7 @@ func probeConfig(config *sarama.Config) *sarama.Config {
 // run sends the messages one at a time and then reads them back.
 func (p *partitionProbe) run(ctx context.Context, run string, client sarama.Client, producer sarama.SyncProducer) error {
 	prefix := "probe " + run + " "
-	from, err := records.End(ctx, client, ProbeTopic, p.partition)
-	if err != nil {
-		return err
-	}
-	p.from, p.to = from, from
+	p.to = p.from
 	if err := p.send(ctx, prefix, producer); err != nil {
 		return err
 	}

@@ -84,17 +84,19 @@ func (f Follower) Run(ctx context.Context, client sarama.Client, consumer sarama
 func (f *followerRun) loop(ctx context.Context, pc sarama.PartitionConsumer) error {
 	idle := time.NewTimer(idleInterval)
 	defer idle.Stop()
+	last := errors.New("the partition consumer stopped")
 	for {
 		select {
 		case m, open := <-pc.Messages():
 			if !open {
-				return finalError(pc)
+				return finalError(pc, last)
 			}
 			f.OnRecord(m)
 			f.reached(m.Offset + 1)
 			idle.Reset(idleInterval)
 		case err, open := <-pc.Errors():
 			if open {
+				last = err.Err
 				f.OnError(err.Err)
 			}
 		case <-idle.C:
@@ -112,9 +114,8 @@ func (f *followerRun) loop(ctx context.Context, pc sarama.PartitionConsumer) err
 	}
 }
 
-// finalError returns the error that stopped a partition consumer.
-func finalError(pc sarama.PartitionConsumer) error {
-	last := errors.New("the partition consumer stopped")
+// finalError returns the error that stopped a partition consumer. last is the latest one that has been received.
+func finalError(pc sarama.PartitionConsumer, last error) error {
 	for err := range pc.Errors() {
 		last = err.Err
 	}

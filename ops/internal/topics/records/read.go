@@ -17,15 +17,10 @@ func (s Range) Read(ctx context.Context, client sarama.Client, each func(*sarama
 	if s.From >= s.To {
 		return nil
 	}
-	consumer, err := sarama.NewConsumerFromClient(client)
-	if err != nil {
-		return err
-	}
-	defer consumer.Close()
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	next, lastErr := s.From, error(nil)
-	err = Follower{
+	err := Follower{
 		Range: s,
 		OnRecord: func(m *sarama.ConsumerMessage) {
 			if m.Offset < s.To {
@@ -35,7 +30,7 @@ func (s Range) Read(ctx context.Context, client sarama.Client, each func(*sarama
 		},
 		Complete: func() { stop(errComplete) },
 		OnError:  func(err error) { lastErr = err },
-	}.Run(ctx, client, consumer)
+	}.RunDedicated(ctx, client)
 	if errors.Is(context.Cause(ctx), errComplete) {
 		return nil
 	}

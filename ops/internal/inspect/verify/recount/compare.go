@@ -12,7 +12,7 @@ import (
 // Compare adds the records in between to s and compares the totals with those of a calculator that is further
 // ahead. It compares the pages that changed recently in both, and returns their number and a description of any
 // difference.
-func (s *span) Compare(ahead *span, between *recount) (pages int, diff string) {
+func (s *span) Compare(ahead *span, between *Recount) (pages int, diff string) {
 	published, expected := map[string]*totals{}, map[string]*totals{}
 	for page, sums := range ahead.sums {
 		if before, seen := s.sums[page]; seen {
@@ -98,7 +98,7 @@ type span struct {
 }
 
 // NewRecount returns an empty recount with the grammar of the span's calculator.
-func (s *span) NewRecount() *recount { return newRecount(s.marker) }
+func (s *span) NewRecount() *Recount { return newRecount(s.marker) }
 
 // SameGrammar reports whether two calculators have parsed every record by the same rules.
 func (s *span) SameGrammar(other *span) bool {

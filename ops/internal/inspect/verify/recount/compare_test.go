@@ -153,7 +153,7 @@ func TestCompare_TwoCalculators(t *testing.T) {
 	for _, tt := range []struct {
 		name    string
 		ahead   *span
-		between *recount
+		between *Recount
 		want    string
 	}{
 		{"records added later", counted(sums(30, 30, 5_000_000_000, 10), 130, 1), between, ""},

@@ -22,7 +22,7 @@ type Evidence struct {
 	lag int64
 }
 
-func (w *Watch) evidenceOf(m snapshot.Marker, r *recount, newest int64) Evidence {
+func (w *Watch) evidenceOf(m snapshot.Marker, r *Recount, newest int64) Evidence {
 	return Evidence{
 		counted: m.Total.N, visits: int64(r.Good), rejected: max(m.Rejected, int64(r.Bad)), pages: map[string]bool{},
 		newest: cmp.Or(m.Latest, newest), lag: max(0, w.Input.End[m.Partition]-m.NextOffset),
@@ -30,7 +30,7 @@ func (w *Watch) evidenceOf(m snapshot.Marker, r *recount, newest int64) Evidence
 }
 
 // Record adds the recount of a span's increments to w.Evidence.
-func (w *Watch) Record(partition int32, r *recount, newest int64) {
+func (w *Watch) Record(partition int32, r *Recount, newest int64) {
 	w.Evidence.Add(w.evidenceOf(w.Spans.ByPartition[partition].marker, r, newest))
 }
 

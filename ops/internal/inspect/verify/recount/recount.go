@@ -40,8 +40,8 @@ func (t *totals) subtract(u *totals) {
 	t.add(&totals{-u.n, -u.clicks, -u.like, new(big.Int).Neg(u.stayNano)})
 }
 
-// recount holds the totals of a range of records.
-type recount struct {
+// Recount holds the totals of a range of records.
+type Recount struct {
 	Pages map[string]*totals
 	// Good and Bad count valid and malformed records. Malformed records are excluded from the totals.
 	Good, Bad int
@@ -52,8 +52,8 @@ type recount struct {
 }
 
 // newRecount returns an empty recount that uses the same grammar at each offset as the calculator that wrote m.
-func newRecount(m snapshot.Marker) *recount {
-	r := &recount{Pages: map[string]*totals{}, strictUntil: m.GrammarFrom, visit: newTotals()}
+func newRecount(m snapshot.Marker) *Recount {
+	r := &Recount{Pages: map[string]*totals{}, strictUntil: m.GrammarFrom, visit: newTotals()}
 	if m.Grammar == 0 {
 		r.strictUntil = math.MaxInt64
 	}
@@ -69,7 +69,7 @@ var (
 )
 
 // Add counts one record of the form "page|clicks|minutes|like", and reports whether it is a visit. It skips a tombstone.
-func (r *recount) Add(offset int64, record []byte) bool {
+func (r *Recount) Add(offset int64, record []byte) bool {
 	page, ok := r.parse(offset, record)
 	if ok {
 		r.count(page)
@@ -80,7 +80,7 @@ func (r *recount) Add(offset int64, record []byte) bool {
 }
 
 // parse sets r.visit.
-func (r *recount) parse(offset int64, record []byte) (page []byte, ok bool) {
+func (r *Recount) parse(offset int64, record []byte) (page []byte, ok bool) {
 	if page, ok = parseCommon(record, offset < r.strictUntil, r.visit); ok {
 		return page, true
 	}
@@ -92,7 +92,7 @@ func (r *recount) parse(offset int64, record []byte) (page []byte, ok bool) {
 }
 
 // count adds r.visit to a page.
-func (r *recount) count(page []byte) {
+func (r *Recount) count(page []byte) {
 	t := r.Pages[string(page)]
 	if t == nil {
 		t = newTotals()

@@ -58,7 +58,7 @@ func (w *Watch) Retained(ctx context.Context, client sarama.Client, compacted bo
 	group.SetLimit(concurrentPartitions)
 	for i, p := range slices.Sorted(maps.Keys(published.Markers)) {
 		group.Go(func() error {
-			a, err := readRetained(ctx, client, published, p, progress)
+			a, err := readRetained(ctx, client, published, p, w.Input.Start[p], progress)
 			if err == nil {
 				results[i] = a.result(w.evidenceOf(a.marker, a.counted, a.newest), compacted)
 			}
@@ -92,7 +92,7 @@ type audit struct {
 	pages  map[string]snapshot.Page
 	from   int64
 	// counted has the visits before the marker, and ahead the later ones that an unfinished publication includes.
-	counted, ahead *recount
+	counted, ahead *Recount
 	newest         int64
 }
 
@@ -100,26 +100,26 @@ func newAudit(m snapshot.Marker, pages map[string]snapshot.Page, start int64) *a
 	return &audit{marker: m, pages: pages, from: max(start, m.FirstOffset), counted: newRecount(m), ahead: newRecount(m)}
 }
 
-// readRetained starts again if retention overtakes it.
-func readRetained(ctx context.Context, client sarama.Client, published snapshotlog.Contents, p int32, progress *Progress) (*audit, error) {
+// readRetained reads a partition from the last known log start offset. It starts again if retention overtakes it.
+func readRetained(
+	ctx context.Context, client sarama.Client, published snapshotlog.Contents, p int32, start int64, progress *Progress,
+) (*audit, error) {
 	const step = 1000 // offsets between two updates of the shared counter
 	m := published.Markers[p]
 	for {
-		start, err := records.Start(ctx, client, m.Topic, p)
-		if err != nil {
-			return nil, err
-		}
 		a := newAudit(m, published.Pages[p], start)
 		reported := a.from
-		err = fetch.Range(ctx, client, m.Topic, p, a.from, published.Until(p), func(r *fetch.Record) {
+		err := fetch.Range(ctx, client, m.Topic, p, a.from, published.Until(p), func(r *fetch.Record) {
 			if a.add(r); r.Offset >= reported+step {
 				progress.Done.Add(r.Offset - reported)
 				reported = r.Offset
 			}
 		})
-		if gone := new(fetch.OffsetError); !errors.As(err, &gone) || gone.LogStart <= a.from {
+		var gone *fetch.OffsetError
+		if !errors.As(err, &gone) || gone.LogStart <= a.from {
 			return a, err
 		}
+		start = gone.LogStart
 	}
 }
 
@@ -176,10 +176,10 @@ func (t *totals) exceedsByVisits(u *totals) bool {
 // Expired returns how many visits a calculator has published, and how many of them its input topic no longer has.
 func Expired(ctx context.Context, client sarama.Client, job inventory.Job, compacted bool) (counted, expired int64, err error) {
 	w := &Watch{Job: job}
-	if w.Input, err = ReadBounds(ctx, client, job.Topic); err != nil {
+	if w.Input, err = records.ReadBounds(ctx, client, job.Topic); err != nil {
 		return 0, 0, err
 	}
-	if w.topicID, err = topicID(client, job.Topic); err != nil {
+	if w.topicID, err = topicID(ctx, client, job.Topic); err != nil {
 		return 0, 0, err
 	}
 	published, err := snapshotlog.Log{Client: client, Topic: job.SnapshotTopic}.Contents(ctx)
@@ -193,7 +193,8 @@ func Expired(ctx context.Context, client sarama.Client, job inventory.Job, compa
 			expired += m.Total.N
 		case compacted || m.FirstOffset < w.Input.Start[p] || m.NextOffset > w.Input.End[p]:
 			m.NextOffset = min(m.NextOffset, w.Input.End[p])
-			a, err := readRetained(ctx, client, snapshotlog.Contents{Markers: snapshotlog.Markers{p: m}}, p, new(Progress))
+			only := snapshotlog.Contents{Markers: snapshotlog.Markers{p: m}}
+			a, err := readRetained(ctx, client, only, p, w.Input.Start[p], new(Progress))
 			if err != nil {
 				return 0, 0, err
 			}

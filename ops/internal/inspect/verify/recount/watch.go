@@ -9,12 +9,14 @@ import (
 	"time"
 
 	"github.com/IBM/sarama"
+	"golang.org/x/sync/errgroup"
 
 	"weir/jobs/kafkaclient"
 	"weir/jobs/popularity/snapshot"
 	"weir/jobs/popularity/snapshotlog"
 	"weir/ops/internal/topics/records"
 	"weir/provision/inventory"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/remote/timeout"
 )
 
@@ -23,37 +25,18 @@ import (
 // is then used without its increments.
 const snapshotTail = 2000
 
-// bounds holds the start and end offset of each partition of a topic.
-type bounds struct{ Start, End map[int32]int64 }
-
-// ReadBounds fetches the start and end offsets of a topic.
-func ReadBounds(ctx context.Context, client sarama.Client, topic string) (bounds, error) {
-	b := bounds{map[int32]int64{}, map[int32]int64{}}
-	partitions, err := timeout.Bounded(ctx, func() ([]int32, error) { return client.Partitions(topic) })
-	if err != nil {
-		return b, fmt.Errorf("topic %s: %w", topic, err)
-	}
-	for _, p := range partitions {
-		if b.Start[p], err = records.Start(ctx, client, topic, p); err == nil {
-			b.End[p], err = records.End(ctx, client, topic, p)
-		}
-		if err != nil {
-			return b, fmt.Errorf("list offsets of %s-%d: %w", topic, p, err)
-		}
-	}
-	return b, nil
-}
-
 // Watch observes a calculator's snapshots until they are conclusive.
 type Watch struct {
 	Job          inventory.Job
-	Input        bounds
+	Input        records.Bounds
 	Spans        *spans
 	ExpectsInput bool
 	// Evidence describes the most complete recount so far.
 	Evidence Evidence
 	// topicID is the ID of the input topic, or empty if the brokers report none.
 	topicID string
+	// snapshots holds the bounds of the snapshot topic when the watch started.
+	snapshots records.Bounds
 	// markers holds the last markers when the watch started, however far back they are.
 	markers snapshotlog.Markers
 	// first holds, for each partition, the input offset covered by the latest snapshot that existed when the
@@ -61,29 +44,51 @@ type Watch struct {
 	first map[int32]int64
 }
 
+// NewWatch reads the state of a calculator's topics. spanLimit is the maximum number of records in a span.
+func NewWatch(ctx context.Context, client sarama.Client, job inventory.Job, spanLimit int64) (*Watch, error) {
+	partitions, err := timeout.Bounded(ctx, func() ([]int32, error) { return client.Partitions(job.Topic) })
+	if err != nil {
+		return nil, fmt.Errorf("topic %s: %w", job.Topic, err)
+	}
+	w := &Watch{Job: job}
+	group, ctx := errgroup.WithContext(ctx)
+	group.Go(func() (err error) {
+		w.Input, err = records.ReadBounds(ctx, client, job.Topic)
+		return err
+	})
+	group.Go(func() (err error) {
+		w.snapshots, err = records.ReadBounds(ctx, client, job.SnapshotTopic)
+		return err
+	})
+	group.Go(func() (err error) {
+		w.topicID, err = timeout.Bounded(ctx, func() (string, error) { return topicID(ctx, client, job.Topic) })
+		if err != nil {
+			return fmt.Errorf("topic %s: %w", job.Topic, err)
+		}
+		return nil
+	})
+	group.Go(func() (err error) {
+		w.markers, err = timeout.Bounded(ctx, func() (snapshotlog.Markers, error) {
+			markers, _, err := snapshotlog.Log{Client: client, Topic: job.SnapshotTopic}.Markers(ctx, partitions)
+			return markers, err
+		})
+		if err != nil {
+			return fmt.Errorf("find the last markers in topic %s: %w", job.SnapshotTopic, err)
+		}
+		return nil
+	})
+	if err := group.Wait(); err != nil {
+		return nil, err
+	}
+	w.Spans = NewSpans(w.Input.Start, spanLimit)
+	return w, nil
+}
+
 // Follow reads the tail of the snapshot topic and then follows new publications. It stops when the snapshots
 // have caught up with the input topic and there is something to recount, or when limit elapses. Use Unproven to
 // find out what is still missing.
 func (w *Watch) Follow(ctx context.Context, client sarama.Client, limit time.Duration) error {
-	topic, err := ReadBounds(ctx, client, w.Job.SnapshotTopic)
-	if err != nil {
-		return err
-	}
-	if w.topicID, err = timeout.Bounded(ctx, func() (string, error) { return topicID(client, w.Job.Topic) }); err != nil {
-		return fmt.Errorf("topic %s: %w", w.Job.Topic, err)
-	}
-	consumer, err := sarama.NewConsumerFromClient(client)
-	if err != nil {
-		return err
-	}
-	defer consumer.Close()
-	w.markers, err = timeout.Bounded(ctx, func() (snapshotlog.Markers, error) {
-		markers, _, err := snapshotlog.Log{Client: client, Topic: w.Job.SnapshotTopic}.Markers(ctx, slices.Collect(maps.Keys(w.Input.End)))
-		return markers, err
-	})
-	if err != nil {
-		return fmt.Errorf("find the last markers in topic %s: %w", w.Job.SnapshotTopic, err)
-	}
+	topic := w.snapshots
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	messages, complete := make(chan *sarama.ConsumerMessage), make(chan int32)
 	failures := make(chan error, len(topic.End))
@@ -93,7 +98,7 @@ func (w *Watch) Follow(ctx context.Context, client sarama.Client, limit time.Dur
 	for p, end := range topic.End {
 		old := records.Range{Topic: w.Job.SnapshotTopic, Partition: p, From: max(topic.Start[p], end-snapshotTail), To: end}
 		wg.Go(func() {
-			if err := tail(ctx, client, consumer, old, messages, complete); err != nil {
+			if err := tail(ctx, client, old, messages, complete); err != nil {
 				failures <- err
 			}
 		})
@@ -155,13 +160,15 @@ func (w *Watch) isInput(p snapshot.Position) bool {
 }
 
 // topicID queries a leader of the topic, because any other broker may be down.
-func topicID(client sarama.Client, name string) (string, error) {
+func topicID(ctx context.Context, client sarama.Client, name string) (string, error) {
 	leader, err := client.Leader(name, 0)
 	if err != nil {
 		return "", err
 	}
-	topic, err := kafkaclient.DescribeOn(leader, client.Config().Version, name)
-	return topic.ID, err
+	return adminapi.WithConn(ctx, client.Config(), leader.Addr(), func(b *sarama.Broker) (string, error) {
+		topic, err := kafkaclient.DescribeOn(b, client.Config().Version, name)
+		return topic.ID, err
+	})
 }
 
 func (w *Watch) markFirst() {
@@ -202,13 +209,16 @@ func (w *Watch) stalled(p int32) bool {
 
 // tail sends a partition's messages to messages, starting at the beginning of old, until ctx is done. After the
 // last message in old, it sends the partition number to complete.
-func tail(ctx context.Context, client sarama.Client, consumer sarama.Consumer, old records.Range, messages chan<- *sarama.ConsumerMessage, complete chan<- int32) error {
+func tail(
+	ctx context.Context, client sarama.Client, old records.Range,
+	messages chan<- *sarama.ConsumerMessage, complete chan<- int32,
+) error {
 	err := records.Follower{
 		Range:    old,
 		OnRecord: func(m *sarama.ConsumerMessage) { send(ctx, messages, m) },
 		Complete: func() { send(ctx, complete, old.Partition) },
 		OnError:  func(error) {}, // errors may be transient; missing snapshots are reported later
-	}.Run(ctx, client, consumer)
+	}.RunDedicated(ctx, client)
 	if ctx.Err() != nil {
 		return nil
 	}

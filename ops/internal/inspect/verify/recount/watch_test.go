@@ -13,6 +13,7 @@ import (
 
 	"weir/jobs/popularity/snapshot"
 	"weir/jobs/popularity/snapshotlog"
+	"weir/ops/internal/topics/records"
 	"weir/provision/inventory"
 )
 
@@ -38,7 +39,7 @@ func messages(t *testing.T, offset int64, p snapshot.Publication) (all []*sarama
 }
 
 func watchOf(fed bool, end int64) *Watch {
-	input := bounds{map[int32]int64{0: 0}, map[int32]int64{0: end}}
+	input := records.Bounds{Start: map[int32]int64{0: 0}, End: map[int32]int64{0: end}}
 	return &Watch{Job: inventory.Job{Topic: "user-behavior-topic", SnapshotTopic: "popularity-snapshots"}, Input: input, Spans: NewSpans(input.Start, 1000), ExpectsInput: fed}
 }
 
