@@ -56,7 +56,7 @@ func withRepair(provider p.Provider, env *Env) p.Provider {
 		if err != nil || env.Repair == nil || len(res.Failures) > 0 || req.State.Len() == 0 {
 			return res, err
 		}
-		if input := changedInput(req.State, res.Inputs, programs.Dir(env.Project)); input != "" {
+		if input := changedInput(req.State, res.Inputs, programs.JobsDir(env.Project)); input != "" {
 			err = hint.Wrap(fmt.Errorf("cannot repair %s %s: %s has changed since the last update", req.Urn.Type().Name(), req.Urn.Name(), input),
 				"restore it, or review all changes with `ops preview` and apply them with `ops up` (docs/changes.md#repair-a-cluster)")
 		}

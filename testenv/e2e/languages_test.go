@@ -18,7 +18,7 @@ const (
 func withPackage(t *testing.T) guest {
 	cleanUpContainers(t, exampleStack)
 	g := newGuest(t)
-	g.must(t, 0, `WEIR_FORMATS=tar.gz "$REPO/.ci/tools/package/package.sh" dist "linux-$(go env GOARCH)"
+	g.must(t, 0, `WEIR_FORMATS='tar.gz plugin' "$REPO/.ci/tools/package/package.sh" dist "linux-$(go env GOARCH)"
 tar -xzf dist/weir-*.tar.gz --strip-components 1
 sdk=$(go -C "$REPO" list -m -f '{{.Dir}}' github.com/pulumi/pulumi/sdk/v3)
 install "$(PATH=$REPO/bin:$PATH command -v pulumi)" "$sdk/python/cmd/pulumi-language-python-exec" "$REPO/testenv/e2e/testdata/languages/launch.sh" bin/
@@ -161,10 +161,17 @@ func testExamples_CloudWithMocks(t *testing.T) {
 	}
 }
 
+// Only Pulumi's own language host generates SDKs, so the test copies the one in the checkout.
 func testExamples_Article(t *testing.T) {
-	g := withPackage(t).inStack(t, "article")
+	g := withPackage(t)
+	g.must(t, 0, "cp -R share/weir/starter article")
+	g = g.inStack(t, "article")
 	g.edit(t, "main.go", "Verify:", fmt.Sprintf("Name: pulumi.String(%q), Verify:", exampleStack), "Heap:", fmt.Sprintf("JvmOptions: pulumi.String(%q), Heap:", quickJVM))
-	g.must(t, 0, `go mod init article && go mod edit -require weir@v0.0.0 -replace weir="$REPO" -replace github.com/charmbracelet/bubbletea="$REPO/infra/bubbletea"
+	g.must(t, 0, `pulumi plugin install resource weir 0.1.0 --file ../dist/pulumi-resource-weir-v0.1.0-linux-*.tar.gz
+mkdir -p sdks/weir-weir && cp -R "$REPO/infra/weir" sdks/weir-weir/ && echo 'module weir/infra' >sdks/weir-weir/go.mod
+go -C sdks/weir-weir mod edit -go 1.26.0
 go mod tidy && pulumi up --yes`)
+	wantAll(t, g.must(t, 0, "ops runs show last"), "/myid")
 	wantAll(t, g.must(t, 0, "ops verify --only zookeeper,topics,jobs -o wide"), "2 of 2 followers", "job producer", "job popularity")
+	g.must(t, 0, "ops preflight && pulumi destroy --yes && go test ./...")
 }

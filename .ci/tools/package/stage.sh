@@ -1,7 +1,7 @@
 #!/bin/sh
 # Usage: stage.sh OS ARCH DIR
 #
-# Stages an installation in DIR, with the same layout as /usr: bin/ops, shell completions, man pages, and
+# Stages an installation in DIR, with the same layout as /usr: bin/ops, shell completions, man pages, the starter project, and
 # lib/weir, which contains the programs that ops runs or uploads to machines. Run `make build` first.
 set -eu
 umask 022 # the installation must be readable by all users
@@ -20,6 +20,9 @@ ln -sf ../../bin/ops "$dir/lib/weir/weir-stack"
 cp -R bin/jobs/. "$dir/lib/weir/jobs/"
 cp -R README.md CONTRIBUTING.md SECURITY.md LICENSE docs "$dir/share/doc/weir/"
 rm "$dir/share/doc/weir/docs/"*_test.go
+mkdir -p "$dir/share/weir/starter"
+cp -R docs/examples/starter/. "$dir/share/weir/starter/"
+.ci/tools/package/testcluster.sh "$dir/share/weir/starter/testcluster"
 
 # Man pages and completions are the same on every platform, so this host's ops generates them.
 bin/ops man "$dir/share/man/man1" >/dev/null

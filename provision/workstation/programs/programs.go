@@ -22,20 +22,41 @@ const Provider = "pulumi-resource-weir"
 //   - the directory of the running executable, and ../lib/weir relative to it, where packages install them
 //   - the same two directories for the ops found on PATH, because Go test binaries can run from anywhere
 func Dir(root string) string {
-	built := filepath.Join(root, "bin")
-	candidates := []string{built}
+	dirs := installations(root)
+	if len(dirs) == 0 {
+		return filepath.Join(root, "bin") // callers report the missing executable
+	}
+	return dirs[0]
+}
+
+// JobsDir returns the directory that contains jobs/. That is [Dir], unless the provider was copied without the jobs, as
+// `pulumi plugin install --file` does with a single executable. The jobs then come from the installed ops.
+func JobsDir(root string) string {
+	for _, dir := range installations(root) {
+		_, err := os.Stat(filepath.Join(dir, "jobs"))
+		if err == nil || dir == filepath.Join(root, "bin") { // a checkout uses only its own jobs
+			return dir
+		}
+	}
+	return Dir(root)
+}
+
+// installations returns the directories that contain the provider, in the order of [Dir].
+func installations(root string) []string {
+	candidates := []string{filepath.Join(root, "bin")}
 	if running, err := os.Executable(); err == nil {
 		candidates = append(candidates, siblingDirs(running)...)
 	}
 	if ops, err := exec.LookPath("ops"); err == nil {
 		candidates = append(candidates, siblingDirs(ops)...)
 	}
+	var dirs []string
 	for _, dir := range candidates {
 		if info, err := os.Stat(filepath.Join(dir, Provider)); err == nil && info.Mode().IsRegular() {
-			return dir
+			dirs = append(dirs, dir)
 		}
 	}
-	return built // callers report the missing executable
+	return dirs
 }
 
 // siblingDirs returns the directories to search for the other executables, given the path of one of them. It

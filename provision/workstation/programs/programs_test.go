@@ -55,3 +55,30 @@ func TestDir_PrefersCheckout(t *testing.T) {
 		t.Errorf("in a checkout, Dir = %s, want %s", got, want)
 	}
 }
+
+func TestJobsDir_PluginWithoutJobsUsesInstalledOps(t *testing.T) {
+	running, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	plugin := filepath.Join(filepath.Dir(running), Provider)
+	t.Cleanup(func() { _ = os.Remove(plugin) })
+	prefix, err := filepath.EvalSymlinks(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	lib := filepath.Join(prefix, "lib", "weir")
+	files := []string{plugin, filepath.Join(prefix, "bin/ops"), filepath.Join(lib, Provider), filepath.Join(lib, "jobs/a")}
+	for _, file := range files {
+		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(file, nil, 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Setenv("PATH", filepath.Join(prefix, "bin"))
+	if got := JobsDir(t.TempDir()); got != lib {
+		t.Errorf("got %s, want %s", got, lib)
+	}
+}

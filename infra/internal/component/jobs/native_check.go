@@ -66,7 +66,7 @@ func argsPath(j config.Job, index int, message string) string {
 // localBinary returns the path of a job's binary for the local architecture, which may differ from the
 // machine's.
 func localBinary(c config.Config, root string, j config.Job) string {
-	local := filepath.Join(programs.Dir(root), "jobs", "linux-"+runtime.GOARCH, "weir-"+j.Kind)
+	local := filepath.Join(programs.JobsDir(root), "jobs", "linux-"+runtime.GOARCH, "weir-"+j.Kind)
 	if config.Readable(local) {
 		return local
 	}

@@ -80,7 +80,7 @@ func DeclareEach(d *declare.Declaration, runner Runner, declareJob func(index in
 // Locate returns the local path of a program, from either `make build` or `ops stack fetch`. name is relative to the
 // programs directory, and root is the project directory.
 func Locate(root, name string) string {
-	built := filepath.Join(programs.Dir(root), name)
+	built := filepath.Join(programs.JobsDir(root), name)
 	if config.Readable(built) {
 		return built
 	}

@@ -1,7 +1,6 @@
-name: article
+name: starter
 description: The article's ZooKeeper and Kafka cluster, with its topic and both jobs
 runtime: go
 options: {refresh: always}
-plugins:
-  providers:
-    - {name: weir, path: /usr/lib/weir}
+packages:
+  weir: weir@0.1.0
