@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"testing"
@@ -116,7 +117,7 @@ func (s *smoke) roll(t *testing.T) {
 func (s *smoke) previewFromAfar(t *testing.T) {
 	r := s.next.atDistance(t, acrossWorld).withEnv("WEIR_SLOW=1").wantOneLogin(t, "preview")
 	wantAll(t, r.stdout, "no changes")
-	wantNone(t, r.all(), "did not respond", "deadline exceeded")
+	wantNone(t, r.all(), "did not respond", context.DeadlineExceeded.Error())
 }
 
 func (s *smoke) down(t *testing.T) {

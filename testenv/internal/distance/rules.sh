@@ -1,5 +1,6 @@
 # Redirects the SSH connections of the processes in $group to the relay on $port, and drops their other packets to Docker's
 # networks. Prints a line when the rules are in place, and removes them when its standard input is closed.
+# shellcheck disable=SC2154 # the caller defines $group and $port
 set -u
 
 rule() { iptables --wait 60 "$@" --out-interface br-+ --match owner --gid-owner "$group" --suppl-groups; }
