@@ -38,7 +38,8 @@ const rareKeys = `config:
 `
 
 func TestUnrecoverableKeys(t *testing.T) {
-	const want = "java.install, os.skipChecks, include, topicRules, requireConfirmation, verify, every deleteData, " +
+	const want = "java.install, os.skipChecks, include, topicRules, requireConfirmation, verify, " +
+		"topic.needsAllReplicas, user.unmonitored, every deleteData, " +
 		"and under kafka: receipt, balance, balanceTraffic, raiseLevels, maxConcurrentRestarts, rebuildThrottle, " +
 		"minHealthySeconds, beforeRestart, afterRestart, hookTimeoutSeconds, tls.authority and tls.sign"
 	if got := stack.UnrecoverableKeys(); got != want {

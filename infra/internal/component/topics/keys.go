@@ -23,7 +23,7 @@ func (Component) Keys() []config.Key {
 			Note: "replicas are added or removed by a throttled reassignment"},
 		{Name: "Topic.config", How: config.Live},
 		{Name: "Topic.deleteData", How: config.Live, Risks: config.DataIfEnabled, Recovery: config.Lost},
-		{Name: "Topic.needsAllReplicas", How: config.Live, Risks: config.Harmless, Recovery: config.Unlisted,
+		{Name: "Topic.needsAllReplicas", How: config.Live, Risks: config.Harmless, Recovery: config.Lost,
 			Note: noEffect},
 
 		{Name: "TopicRules.namePattern", How: config.Live, Note: noEffect},

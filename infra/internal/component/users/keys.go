@@ -13,7 +13,7 @@ func (Component) Keys() []config.Key {
 			Note: "changing from `scram` revokes the user's passwords; client certificates stay valid until they " +
 				"expire"},
 		{Name: "User.subject", How: config.Live},
-		{Name: "User.unmonitored", How: config.Live, Recovery: config.Unlisted,
+		{Name: "User.unmonitored", How: config.Live, Recovery: config.Lost,
 			Note: "the metrics exporters restart"},
 		{Name: "User.write", How: config.Live},
 		{Name: "User.read", How: config.Live},
