@@ -16,6 +16,7 @@ import (
 // These limits keep weir small enough for a newcomer to take in.
 const (
 	maxProvisionDirectories = 20
+	maxReadmeWords          = 1200
 	maxContributingWords    = 2000
 	maxManualWords          = 39000
 )
@@ -97,7 +98,12 @@ func TestContributing_NamesTheStablePackages(t *testing.T) {
 }
 
 func TestDocs_WordLimits(t *testing.T) {
-	for pattern, limit := range map[string]int{"../CONTRIBUTING.md": maxContributingWords, "*.md": maxManualWords} {
+	limits := map[string]int{
+		"../README.md":       maxReadmeWords,
+		"../CONTRIBUTING.md": maxContributingWords,
+		"*.md":               maxManualWords,
+	}
+	for pattern, limit := range limits {
 		files, err := filepath.Glob(pattern)
 		if err != nil || len(files) == 0 {
 			t.Fatalf("no pages %s: %v", pattern, err)

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// Each section of the limits has many rows, so a link to its heading leaves the reader searching. Only the README, which is the index
-// of the manual, may link to a heading.
+// Each section of the limits has many rows, so a link to its heading leaves the reader searching. Only the README,
+// which gives an overview, may link to a heading.
 func TestLimits_LinksNameARow(t *testing.T) {
 	_, limits, found := strings.Cut(read(t, "platforms.md"), "\n## Limits\n")
 	if !found {

@@ -1,7 +1,7 @@
 # Publishes the packages of a version tag, with their SBOMs, checksums and provenance.
 #
-# To release, add any upgrade steps to docs/upgrades.md, and push a tag such as v1.2.3 for a commit on main. Then set RELEASED in
-# the Makefile to that commit, and append its new commands and flags to ops/internal/root/testdata/released.txt. The tag sets the
+# To release, add any upgrade steps to docs/reference/upgrade-steps.md, and push a tag such as v1.2.3 for a commit on main. Then set
+# RELEASED in the Makefile to that commit, and append its new commands and flags to ops/internal/root/testdata/released.txt. The tag sets the
 # version of ops and of the packages. The provider's version stays 0.1.0, because states record it.
 name: Release
 
