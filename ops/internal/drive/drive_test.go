@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -503,8 +504,13 @@ func TestPlan_RefusesToRemoveForeignResources(t *testing.T) {
 	}
 }
 
-// preferStubCLI puts the project's bin directory first in PATH. An installed Pulumi CLI would otherwise run instead
-// of the stub, and contact the cloud service that the stack file names.
+// preferStubCLI puts the project's bin directory first in PATH, and removes those with a Pulumi CLI. That CLI would
+// otherwise run instead of the stub, and contact the cloud service that the stack file names.
 func preferStubCLI(t *testing.T, p drive.Project) {
-	t.Setenv("PATH", filepath.Join(p.Root, "bin")+string(filepath.ListSeparator)+os.Getenv("PATH"))
+	dirs := slices.DeleteFunc(filepath.SplitList(os.Getenv("PATH")), func(dir string) bool {
+		_, err := os.Stat(filepath.Join(dir, "pulumi"))
+		return err == nil
+	})
+	dirs = slices.Insert(dirs, 0, filepath.Join(p.Root, "bin"))
+	t.Setenv("PATH", strings.Join(dirs, string(filepath.ListSeparator)))
 }
