@@ -40,7 +40,7 @@ type connections struct {
 type pooled struct {
 	client  *Client // most recent connection; may be broken
 	dialing *dialing
-	// failure is the transient error of the last attempt. The next attempt starts no earlier than retryAt.
+	// failure is the error of the last attempt. The next attempt starts no earlier than retryAt.
 	failure error
 	retryAt time.Time
 	// rejections counts the consecutive attempts that reached the machine and failed.
@@ -83,7 +83,8 @@ func newPool(shared *connections, opts []Option) *Pool {
 //
 // Refused, reset and timed-out connections are retried with backoff, for 3 s if the machine has never been
 // reached and for 15 s otherwise. Host key mismatches, authentication failures, unknown DNS names and missing
-// containers are not retried. Get returns the same errors as Dial.
+// containers are not retried. The first two are also returned to later callers for 7.5 s, because sshd blocks an
+// address after several failed logins. Get returns the same errors as Dial.
 func (p *Pool) Get(ctx context.Context, h Host) (*Client, error) {
 	h = p.opts.pinned.Of(h)
 	key, err := h.Digest()
@@ -99,7 +100,7 @@ func (p *Pool) Get(ctx context.Context, h Host) (*Client, error) {
 		case entry.connected():
 			return entry.client, nil
 		case entry.dialing == nil:
-			if entry.retryAt.Sub(started) > p.retryLimit(ctx, entry) {
+			if loginRejected(entry.failure) || entry.retryAt.Sub(started) > p.retryLimit(ctx, entry) {
 				return nil, entry.failure
 			}
 			if err := timeout.Pause(ctx, time.Until(entry.retryAt)); err != nil {
@@ -204,6 +205,9 @@ func (p *Pool) dial(ctx context.Context, entry *pooled, d *dialing, h Host) {
 	case isTransient(d.err):
 		entry.failure = d.err
 		entry.retryAt = started.Add(entry.backoff(d.err))
+	case loginRejected(d.err):
+		entry.failure = d.err
+		entry.retryAt = time.Now().Add(maxRedialWait)
 	}
 }
 
@@ -224,6 +228,12 @@ func (e *pooled) backoff(err error) time.Duration {
 	}
 	e.rejections++
 	return min(time.Duration(e.rejections*e.rejections)*minRedialWait, maxRedialWait)
+}
+
+// loginRejected reports whether the machine has responded, but its host key or the credentials were not accepted.
+func loginRejected(err error) bool {
+	untrusted := errors.As(err, new(*HostKeyError)) || errors.As(err, new(*UnknownHostError))
+	return untrusted || errors.As(err, new(*AuthError))
 }
 
 // isTransient reports whether a dial failure is worth retrying.

@@ -246,3 +246,20 @@ func TestPool_StaysBelowRateLimit(t *testing.T) {
 		}
 	})
 }
+
+func TestPool_DoesNotRepeatRejectedLoginForEachCaller(t *testing.T) {
+	server := remotetest.Start(t, remotetest.Config{})
+	h := server.Host()
+	h.HostKey = remotetest.AuthorizedKeys(first(newKey(t, "")))
+	pool := newPool(t)
+	started := time.Now()
+	for range 20 {
+		if err := pool.Connect(t.Context(), h); !as[*remote.HostKeyError](err) {
+			t.Fatalf("got %v, want a host key mismatch", err)
+		}
+	}
+	allowed := 1 + int(time.Since(started)/(7500*time.Millisecond)) // more than 1 only on a stalled host
+	if got := server.Dialled(); got > allowed {
+		t.Errorf("got %d logins, want %d", got, allowed)
+	}
+}
