@@ -12,6 +12,7 @@ import (
 	"weir/ops/internal/ui/table"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/procedure"
 	"weir/provision/kafka/procedure/demotion"
 	"weir/provision/message/hint"
 	"weir/provision/message/phrase"
@@ -28,7 +29,7 @@ func WriteTable(w io.Writer, s Status, style table.Style) error {
 	}
 	if s.Kafka != nil {
 		fmt.Fprintf(&out, "Kafka %s, cluster id %s\n", table.Clean(s.versions()), orDash(s.Kafka.ClusterID))
-		if len(s.WrongVersions) > 0 {
+		if len(s.WrongVersions) > 0 && !s.upgrading() {
 			fmt.Fprintf(&out, "%s\n%s\n", style.Bad(table.Clean("the declared version is "+s.Kafka.Version+", but "+strings.Join(s.WrongVersions, ", "))),
 				hint.Line(WrongVersionHint))
 		}
@@ -380,4 +381,9 @@ func orDash(s string) string {
 		return "-"
 	}
 	return table.Clean(s)
+}
+
+// upgrading reports whether an unfinished upgrade explains why the nodes run different versions.
+func (s Status) upgrading() bool {
+	return slices.ContainsFunc(s.Unfinished, func(u procedure.Unfinished) bool { return u.Kind == procedure.Upgrade })
 }
