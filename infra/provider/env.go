@@ -36,11 +36,12 @@ type Env struct {
 	kinds  descriptors
 	update *update.State
 	// brokers passes each Kafka resource's change to the cluster's phases.
-	brokers    update.Inputs[brokerChange]
-	client     configuredClient
-	admins     adminpool.Cache
-	containers containers
-	sshConfig  sharedSSHConfig
+	brokers        update.Inputs[brokerChange]
+	client         configuredClient
+	admins         adminpool.Cache
+	containers     containers
+	sshConfig      sharedSSHConfig
+	passwordChecks passwordChecks
 	// ownsNetwork is true if Close must close the network.
 	ownsNetwork bool
 }

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"sync"
 
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi-go-provider/infer"
@@ -20,6 +21,7 @@ import (
 	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/client/adminpool"
 	"weir/provision/kafka/security/users"
+	"weir/provision/machine"
 	"weir/provision/message/hint"
 	"weir/provision/workstation/runlog"
 )
@@ -262,7 +264,7 @@ func (u User) Read(ctx context.Context, req infer.ReadRequest[UserArgs, UserStat
 		recorder.Warn(ctx, reason)
 		a.Unreachable = &reason
 	default:
-		drift, refused := user.Drift(describeCtx, state.stored(), current)
+		drift, refused := u.drift(ctx, user, state.stored(), current)
 		a.Unreachable, a.Refused = nil, refused
 		state.AddDrift(a.Name, drift)
 		a.retainObserved(current)
@@ -270,6 +272,34 @@ func (u User) Read(ctx context.Context, req infer.ReadRequest[UserArgs, UserStat
 	planCluster(ctx, runlog.Plan{Removal: true}, a.Unreachable, user.PlanRemoval(state.stored(), current).Steps())
 	state.UserArgs = a
 	return infer.ReadResponse[UserArgs, UserState]{ID: req.ID, Inputs: a, State: state}, nil
+}
+
+// maxPasswordChecks limits the users whose passwords are tested at the same time. Each test opens a TLS connection to
+// every broker, and hashes the password thousands of times.
+const maxPasswordChecks = 16
+
+// passwordChecks is a semaphore with maxPasswordChecks slots. The zero value is ready to use.
+type passwordChecks struct {
+	once  sync.Once
+	slots chan struct{}
+}
+
+// acquire needs no context, because every holder has a timeout.
+func (c *passwordChecks) acquire() (release func()) {
+	c.once.Do(func() { c.slots = make(chan struct{}, maxPasswordChecks) })
+	c.slots <- struct{}{}
+	return func() { <-c.slots }
+}
+
+// drift compares a user with its state. The timeout starts with the test of the password, so that the wait for other
+// users cannot make it pass.
+func (u User) drift(
+	ctx context.Context, user users.User, stored users.Stored, current access.User,
+) ([]machine.Difference, *string) {
+	defer u.env.passwordChecks.acquire()()
+	ctx, cancel := adminpool.LimitDescribe(ctx)
+	defer cancel()
+	return user.Drift(ctx, stored, current)
 }
 
 // retainObserved drops the declared ACLs and quotas that are missing from the cluster and takes on the observed

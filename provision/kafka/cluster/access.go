@@ -195,12 +195,13 @@ func (a *Admin) checkRules(ctx context.Context, principal string, check func(bro
 	if err != nil {
 		return err
 	}
+	describe := func(_ int32, b *sarama.Broker) ([]access.Rule, error) { return describeACLs(b, principal) }
+	rules, failed := adminapi.QueryAll(ctx, a.access.Config(ctx), view.Brokers, describe)
 	for _, id := range slices.Sorted(maps.Keys(view.Brokers)) {
-		rules, err := adminapi.WithConn(ctx, a.access.Config(ctx), view.Brokers[id], func(b *sarama.Broker) ([]access.Rule, error) { return describeACLs(b, principal) })
-		if err != nil {
+		if err := failed[id]; err != nil {
 			return fmt.Errorf("broker %d: %w", id, err)
 		}
-		if err := check(id, rules); err != nil {
+		if err := check(id, rules[id]); err != nil {
 			return err
 		}
 	}

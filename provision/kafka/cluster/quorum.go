@@ -187,13 +187,14 @@ func (a *Admin) UpgradableLevels(ctx context.Context) ([]kafka.Level, error) {
 		if err := refresh(client); err != nil {
 			return nil, err
 		}
-		var all []adminapi.Features
-		for _, known := range client.Brokers() {
-			f, err := a.access.Features(ctx, known.Addr())
+		brokers := client.Brokers()
+		all, errs := parallel.Try(brokers, func(b *sarama.Broker) (adminapi.Features, error) {
+			return a.access.Features(ctx, b.Addr())
+		})
+		for i, err := range errs {
 			if err != nil {
-				return nil, fmt.Errorf("broker %d at %s: %w", known.ID(), known.Addr(), err)
+				return nil, fmt.Errorf("broker %d at %s: %w", brokers[i].ID(), brokers[i].Addr(), err)
 			}
-			all = append(all, f)
 		}
 		return kafka.UpgradableLevels(all), nil
 	})

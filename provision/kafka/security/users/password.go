@@ -14,6 +14,7 @@ import (
 
 	"weir/provision/kafka/access"
 	"weir/provision/kafka/client/adminapi"
+	"weir/provision/remote/parallel"
 )
 
 // Login is a password, its SASL mechanism, and the time at which it was created.
@@ -71,17 +72,17 @@ func (u User) authenticate(ctx context.Context, l Login) error {
 	if err != nil {
 		return err
 	}
-	for _, id := range slices.Sorted(maps.Keys(view.Brokers)) {
+	credentials := adminapi.Login{
+		User: u.Name, Password: l.Password, Mechanism: l.Mechanism, Authority: u.CACertificate,
+	}
+	errs := parallel.Map(slices.Sorted(maps.Keys(view.Brokers)), func(id int32) error {
 		host, _, err := net.SplitHostPort(view.Brokers[id])
 		if err != nil {
 			return err
 		}
-		address := net.JoinHostPort(host, strconv.Itoa(*u.PasswordPort))
-		if err := u.Client.LogIn(ctx, address, adminapi.Login{User: u.Name, Password: l.Password, Mechanism: l.Mechanism, Authority: u.CACertificate}); err != nil {
-			return err
-		}
-	}
-	return nil
+		return u.Client.LogIn(ctx, net.JoinHostPort(host, strconv.Itoa(*u.PasswordPort)), credentials)
+	})
+	return cmp.Or(errs...)
 }
 
 // passwordProblem returns the reason that the user needs a new password: either the cluster rejects the stored
