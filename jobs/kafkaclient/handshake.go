@@ -11,7 +11,7 @@ import (
 const (
 	// A response starts with its size and its correlation ID.
 	sizeBytes, responseHeaderBytes = 4, 8
-	// maxHandshakeBytes limits the recorded response. That of Kafka 4 has less than 1 KiB.
+	// maxHandshakeBytes limits the recorded response. A Kafka 4 broker sends less than 1 KiB.
 	maxHandshakeBytes = 64 << 10
 	// handshakeVersion is the version of sarama's ApiVersions request. Version 4 has the same format.
 	handshakeVersion = 3

@@ -94,7 +94,7 @@ func (a commands) addedSession(ctx context.Context, c inventory.Cluster) (status
 }
 
 // collectOnce returns the status with a sample of the traffic. It changes nothing, so it compares the cluster ID
-// meanwhile. The sample starts after that, because its short timeout does not allow for a login.
+// concurrently. The sample starts after that, because its short timeout does not allow for a login.
 func (a commands) collectOnce(ctx context.Context, s *opsconn.Session, added status.Added) (status.Status, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -61,12 +61,12 @@ func (c mockCluster) serve(t *testing.T, b *sarama.MockBroker, controller int32,
 	})
 }
 
-// patient returns a context in which no early view expires on a busy host.
-func patient(t *testing.T) context.Context { return timeout.With(t.Context(), 100) }
+// withLongTimeouts returns a context in which no early view expires on a busy host.
+func withLongTimeouts(t *testing.T) context.Context { return timeout.With(t.Context(), 100) }
 
 func (c mockCluster) view(t *testing.T) View {
 	t.Helper()
-	v, err := c.admin.View(patient(t))
+	v, err := c.admin.View(withLongTimeouts(t))
 	if err != nil {
 		t.Fatal(err)
 	}

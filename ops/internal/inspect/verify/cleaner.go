@@ -84,7 +84,7 @@ func checkCleaner(ctx context.Context, c *checker, r *recorder) {
 	r.summarize("%s running, no uncleanable partition found", phrase.Count(threads, "thread"))
 }
 
-// queryCleaner returns what a broker's settings and metrics say about its cleaner.
+// queryCleaner returns the state of a broker's cleaner, according to its settings and metrics.
 func (c *checker) queryCleaner(ctx context.Context, m inventory.Machine) (s cleanerState, err error) {
 	if s.configured, err = c.configuredCleaners(ctx, m.Name); err != nil {
 		return s, err

@@ -20,7 +20,7 @@ const (
 	responseCorrelation, responseError, responseHeaderBytes = 4, 8, 10
 )
 
-// maxVersionsBytes limits the ApiVersions response that is kept. That of Kafka 4 has less than 1 KiB.
+// maxVersionsBytes limits the ApiVersions response that is kept. A Kafka 4 broker sends less than 1 KiB.
 const maxVersionsBytes = 64 << 10
 
 // lease is one use of a link. It counts the frames in both directions, because only a connection on which every

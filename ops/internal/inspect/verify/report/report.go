@@ -112,7 +112,7 @@ type Finding struct {
 	Topic string `json:"-"`
 	// Unit is set for a finding about the state of one systemd unit on Machine.
 	Unit string `json:"-"`
-	// NamesMachine is true if Found already says which machine is affected.
+	// NamesMachine is true if Found already names the affected machine.
 	NamesMachine bool `json:"-"`
 	// Late identifies what timed out, if the finding is only a timeout.
 	Late Party `json:"-"`
