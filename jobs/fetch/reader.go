@@ -73,6 +73,7 @@ type Reader struct {
 	free            chan *buffer
 	highWater       atomic.Int64
 	lastResponse    atomic.Int64 // time of the last successful fetch, in Unix nanoseconds
+	resumed         atomic.Int64 // when the consumer last accepted a chunk, or math.MaxInt64 while it has not
 	stable          int64        // last stable offset from the most recent response
 	conn            *conn        // nil while disconnected
 	epoch           int32        // current leader epoch at the time of connecting
@@ -105,6 +106,13 @@ func (r *Reader) LastResponse() time.Time {
 	return time.Time{}
 }
 
+// Unanswered returns how long the reader has been waiting for the leader. A reader that waits for its consumer sends
+// no requests, so that time does not count.
+func (r *Reader) Unanswered(now time.Time) time.Duration {
+	since := max(r.lastResponse.Load(), r.resumed.Load())
+	return time.Duration(max(0, now.UnixNano()-since))
+}
+
 // Run sends chunks to out until ctx is canceled, in which case it returns ctx.Err(), or until it cannot
 // continue without losing records. Transient errors, such as a missing leader or a failed connection, are
 // logged and retried indefinitely.
@@ -132,14 +140,24 @@ func (r *Reader) runUntil(ctx context.Context, out chan<- Chunk, until int64) er
 			chunk.Release()
 			continue
 		}
-		select {
-		case out <- chunk:
-			r.pos.Next, r.pos.LeaderEpoch = chunk.Next, chunk.LeaderEpoch
-		case <-ctx.Done():
-			return ctx.Err()
+		if err := r.deliver(ctx, out, chunk); err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+// deliver waits until the consumer accepts a chunk, and advances the position.
+func (r *Reader) deliver(ctx context.Context, out chan<- Chunk, chunk Chunk) error {
+	r.resumed.Store(math.MaxInt64)
+	select {
+	case out <- chunk:
+		r.pos.Next, r.pos.LeaderEpoch = chunk.Next, chunk.LeaderEpoch
+		r.resumed.Store(time.Now().UnixNano())
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 }
 
 // fetch sends one Fetch request to the leader.

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -81,4 +82,26 @@ func TestReader_ReusesReleasedBuffers(t *testing.T) {
 	if r.buffer() != b {
 		t.Error("a released buffer is not used again")
 	}
+}
+
+func TestReader_SlowConsumerIsNotAnUnresponsiveLeader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var r Reader
+		r.lastResponse.Store(time.Now().UnixNano())
+		out := make(chan Chunk)
+		delivered := make(chan error)
+		go func() { delivered <- r.deliver(t.Context(), out, Chunk{}) }()
+		time.Sleep(time.Minute)
+		if got := r.Unanswered(time.Now()); got != 0 {
+			t.Errorf("while waiting for the consumer: got %v, want 0", got)
+		}
+		<-out
+		if err := <-delivered; err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Second)
+		if got := r.Unanswered(time.Now()); got != time.Second {
+			t.Errorf("a second later: got %v, want 1s", got)
+		}
+	})
 }

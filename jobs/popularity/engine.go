@@ -61,6 +61,8 @@ func newEngine(s Settings, partitions []int32, client sarama.Client, l *Ledger, 
 		partitions: partitions, followers: map[int32]*follower{},
 		lastPublish: time.Now(), queries: make(chan func(context.Context)), rankings: map[string]*rankResult{},
 	}
+	l.awaitWrite = e.serveDuring
+	m.delays.holdPublications(s)
 	e.tops = newLatest("top", func(_ context.Context, top snapshot.Top) error { return o.publishTop(top) }, failures("snapshots"), log)
 	e.snapshots = newDelivery("snapshots", e.publish, failures("snapshots"), log)
 	e.deadLetters = newDelivery("dead letters", func(ctx context.Context, _ struct{}) error { return o.drainOutbox(ctx, l) }, failures("dead-letters"), log)
@@ -217,6 +219,8 @@ func (e *engine) commitAndRank(ctx context.Context, now time.Time) (snapshot.Top
 // be unknown. The store applies its own timeout if the database stops responding.
 func (e *engine) commit(ctx context.Context) error {
 	started := time.Now()
+	endCommit := e.meters.delays.timeCommit()
+	defer endCommit()
 	for partition, next := range e.acked.take() {
 		e.ledger.Published(partition, next)
 	}
@@ -242,6 +246,7 @@ func (e *engine) offerSnapshots(now time.Time) {
 		return
 	}
 	e.lastPublish = now
+	e.meters.delays.holdPublications(e.settings)
 	if all := e.publications(); len(all) > 0 {
 		e.snapshots.submit(all) // does not block, because the delivery is idle
 	}

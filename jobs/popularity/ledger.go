@@ -40,6 +40,8 @@ type Ledger struct {
 	prefetchSink int64
 	// commitNow signals that a shard needs a commit before the next tick.
 	commitNow chan struct{}
+	// awaitWrite runs the store's write of a commit. The ledger may be read until it returns.
+	awaitWrite func(ctx context.Context, write func(context.Context) error) error
 	// waiting is the number of dead letters in the outbox, and waitingBytes the total size of their values.
 	// outbox is held while dead letters are recounted or removed.
 	waiting, waitingBytes atomic.Int64
@@ -51,6 +53,7 @@ func NewLedger(s store.Store, identity store.Identity, keep Retention, now func(
 	return &Ledger{
 		store: s, identity: identity, keep: keep, now: now,
 		shards: map[int32]*Shard{}, pages: newIndex(0), commitNow: make(chan struct{}, 1),
+		awaitWrite: func(ctx context.Context, write func(context.Context) error) error { return write(ctx) },
 	}
 }
 
@@ -190,7 +193,7 @@ func (l *Ledger) Commit(ctx context.Context) (Committed, error) {
 	if change.Empty() {
 		return done, nil
 	}
-	return done, change.Apply(ctx)
+	return done, l.awaitWrite(ctx, change.Apply)
 }
 
 // merge applies a delta to the in-memory totals and adds the resulting writes to change.

@@ -4,6 +4,8 @@ import (
 	"strconv"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"weir/jobs/popularity/request"
 )
 
 // metrics holds the calculator's Prometheus metrics.
@@ -20,6 +22,7 @@ type metrics struct {
 	waiting  prometheus.Gauge
 	failures *prometheus.CounterVec
 	ready    prometheus.Gauge
+	delays   delays
 }
 
 func newMetrics() *metrics {
@@ -51,6 +54,14 @@ func newMetrics() *metrics {
 		ready: gauge("weir_popularity_ready", "Whether the state has been loaded and the first commit has completed (1) or not (0)."),
 	}
 	m.registry.MustRegister(m.records, m.bad, m.commit, m.lag, m.next, m.pages, m.buckets, m.future, m.waiting, m.failures, m.ready)
+	m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: request.CommitMetric,
+		Help: "Duration of the longest commit that is running or has ended in the last 15 seconds.",
+	}, m.delays.commitSeconds))
+	m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: request.PublicationMetric,
+		Help: "Time until the next publication of changed pages is due, or 0 if --snapshot-interval does not delay it.",
+	}, m.delays.publicationSeconds))
 	return m
 }
 

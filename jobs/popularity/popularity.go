@@ -71,6 +71,9 @@
 // buffers of 4 MiB. The on-disk store uses another 48 MiB of memory. Instances that share a database divide the
 // partitions, and therefore the memory, between them.
 //
+// Resuming from the snapshot topic briefly needs about 1.7 kB for each page, and a restart about 0.8 kB. ops verify
+// needs about 1.5 kB for each page, on the workstation.
+//
 // This package is not part of weir's public API.
 package popularity
 

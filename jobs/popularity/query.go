@@ -26,7 +26,32 @@ func (r *rankResult) isReady() bool {
 	}
 }
 
-// runQuery runs query between commits, on the goroutine that owns the ledger, and returns its result.
+// maxQueryDelay is how long queries wait for the store to write a commit.
+const maxQueryDelay = time.Second
+
+// serveDuring runs write, which stores a commit and must not change the ledger. If that is slow, it answers queries in
+// the meantime. Their results then include the records of that commit, which are counted again if it fails.
+func (e *engine) serveDuring(ctx context.Context, write func(context.Context) error) error {
+	started := time.Now()
+	written := make(chan error, 1)
+	go func() { written <- write(ctx) }()
+	select {
+	case err := <-written:
+		return err
+	case <-time.After(maxQueryDelay):
+	}
+	e.lastTick.CompareAndSwap(0, started.UnixNano()) // the state is loaded, even if this is the first commit
+	for {
+		select {
+		case err := <-written:
+			return err
+		case query := <-e.queries:
+			query(ctx)
+		}
+	}
+}
+
+// runQuery runs query on the goroutine that owns the ledger, and returns its result.
 func runQuery[T any](ctx context.Context, e *engine, query func(context.Context) (T, error)) (answer T, err error) {
 	type result struct {
 		answer T
@@ -95,11 +120,13 @@ func (e *engine) withFreshness(r rankResult, now time.Time) web.Standing {
 	s := web.Standing{Ranking: r.ranking, AsOf: r.committed}
 	for partition, next := range r.ranking.Offsets {
 		last := e.others.logEnd(partition)
+		unanswered := now.Sub(last.reportedAt)
 		if f := e.followers[partition]; f != nil {
 			last = logEnd{f.reader.HighWater(), f.reader.LastResponse()}
+			unanswered = f.reader.Unanswered(now)
 		}
 		s.Lag += max(last.offset-next, 0)
-		s.Stale = s.Stale || now.Sub(last.reportedAt) > staleAfter
+		s.Stale = s.Stale || unanswered > staleAfter
 		if last.reportedAt.Before(s.AsOf) {
 			s.AsOf = last.reportedAt
 		}

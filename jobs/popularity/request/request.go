@@ -37,6 +37,12 @@ const (
 	StatusDamaged = http.StatusConflict
 )
 
+// The metrics with which a calculator explains why its snapshots are late.
+const (
+	CommitMetric      = "weir_popularity_recent_commit_seconds"
+	PublicationMetric = "weir_popularity_next_publication_seconds"
+)
+
 const (
 	// TokenFile is the default file of the web page's access token, in the working directory.
 	TokenFile = "http-token"

@@ -10,6 +10,7 @@ import (
 
 	"github.com/IBM/sarama"
 
+	"weir/jobs/popularity/request"
 	"weir/ops/internal/components"
 	"weir/ops/internal/inspect/jobprobe"
 	"weir/ops/internal/inspect/verify/recount"
@@ -69,11 +70,45 @@ func checkCalculator(
 		r.fail(c.jobFinding(job, expected, "%v", err).WithCause(err, report.AllBrokers))
 		return nil
 	}
+	if job.Kind == kindCalculator && len(w.Unproven(limit)) > 0 {
+		w.Delays = c.queryDelays(ctx, job, r)
+		reportDelays(job, w.Delays, r)
+	}
 	r.fail(c.evalWatch(*w, limit)...)
 	recent := c.startRecent(ctx, job.Topic) // only now, because a new topic may just have received its first records
 	c.recountIncrements(ctx, client, w, r)
 	checkRejected(job, recent, r)
 	return w
+}
+
+// queryDelays returns the longest delays of the instances that publish to a job's snapshot topic. An instance that
+// does not respond explains no delay.
+func (c *checker) queryDelays(ctx context.Context, job inventory.Job, r *recorder) recount.Delays {
+	var delays recount.Delays
+	for _, instance := range c.cluster.Jobs {
+		if instance.SnapshotTopic != job.SnapshotTopic || instance.MetricsAddress == "" {
+			continue
+		}
+		metrics, err := c.Metrics(ctx, instance.Machine, instance.MetricsAddress)
+		if err != nil {
+			r.note("job %s did not report why its snapshots are late: %v", instance.Name, err)
+			continue
+		}
+		delays.Commit = max(delays.Commit, seconds(metrics[request.CommitMetric], 0))
+		delays.NextPublication = max(delays.NextPublication, seconds(metrics[request.PublicationMetric], 0))
+	}
+	return delays
+}
+
+func reportDelays(job inventory.Job, delays recount.Delays, r *recorder) {
+	if delays.SlowCommit() {
+		r.warn(fmt.Sprintf("job %s is behind, because a commit has taken %s; `ops top --job %s` shows its progress",
+			job.Name, delays.Commit.Round(time.Second), job.Name))
+	}
+	if delays.NextPublication > 0 {
+		r.note("job %s publishes its totals again within %s, as its snapshot-interval declares",
+			job.Name, delays.NextPublication.Round(time.Second))
+	}
 }
 
 // hasProducer reports whether a producer job is declared for the topic. If so, the check expects new messages

@@ -80,14 +80,14 @@ func (c *checker) superviseRecount(ctx context.Context, job inventory.Job, progr
 }
 
 func (c *checker) reportRecount(w *recount.Watch, results []recount.Result, r *recorder) {
-	w.Evidence = recount.Evidence{}
+	w.RecordRetained(results)
 	whole := 0
 	for _, one := range results {
 		m := one.Marker
 		if one.Difference != "" {
 			r.fail(c.wrongTotals(w.Job, m.Partition, one.From, m.NextOffset, one.Difference))
 		}
-		if w.Evidence.Add(one.Evidence); one.From == m.FirstOffset {
+		if one.From == m.FirstOffset {
 			whole++
 		} else {
 			r.note("job %s: offsets %d to %d of partition %d have expired, so their part of the totals cannot be proved", w.Job.Name, m.FirstOffset, one.From, m.Partition)

@@ -28,7 +28,9 @@ const (
 // checkJobs passes if all job units are running, producers receive acknowledgements, calculators serve their
 // web pages, and the published totals match an independent recount. The recount is exact for each partition and
 // page. It covers all retained records if time permits or with --recount-all, and otherwise only the
-// latest increments. Visits that have expired cannot be proved. It warns if most recent records are rejected.
+// latest increments. Visits that have expired cannot be proved. The summary states how many records the totals omit.
+// A calculator that is catching up, or that waits for its `snapshot-interval`, passes.
+// It warns if most recent records are rejected.
 // Spark and Go jobs that count the same topic must have equal totals at
 // equal offsets. The files of producers and Go calculators must also allow a restart.
 func checkJobs(whole context.Context, c *checker, r *recorder) {
@@ -66,7 +68,7 @@ func checkJobs(whole context.Context, c *checker, r *recorder) {
 	if !c.passive {
 		var all recount.Evidence
 		for _, w := range watches {
-			all.Add(w.Evidence)
+			all.Add(w.Evidence())
 		}
 		summary += "; " + all.Summary(time.Now())
 	}

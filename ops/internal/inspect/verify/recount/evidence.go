@@ -18,20 +18,44 @@ type Evidence struct {
 	pages map[string]bool
 	// newest is the latest event time in Unix milliseconds. Kafka 0.8 has no timestamps.
 	newest int64
-	// lag is the number of records that the recounted totals did not include when the check started.
-	lag int64
+	lag    Lag
 }
 
-func (w *Watch) evidenceOf(m snapshot.Marker, r *Recount, newest int64) Evidence {
+func evidenceOf(m snapshot.Marker, r *Recount, newest int64) Evidence {
 	return Evidence{
 		counted: m.Total.N, visits: int64(r.Good), rejected: max(m.Rejected, int64(r.Bad)), pages: map[string]bool{},
-		newest: cmp.Or(m.Latest, newest), lag: max(0, w.Input.End[m.Partition]-m.NextOffset),
+		newest: cmp.Or(m.Latest, newest),
 	}
 }
 
-// Record adds the recount of a span's increments to w.Evidence.
+// Record adds the recount of a span's increments to the evidence.
 func (w *Watch) Record(partition int32, r *Recount, newest int64) {
-	w.Evidence.Add(w.evidenceOf(w.Spans.ByPartition[partition].marker, r, newest))
+	m := w.Spans.ByPartition[partition].marker
+	w.record(m, evidenceOf(m, r, newest))
+}
+
+// RecordRetained replaces the evidence of the increments with that of a recount of the retained records.
+func (w *Watch) RecordRetained(results []Result) {
+	w.evidence = Evidence{}
+	clear(w.checked)
+	for _, one := range results {
+		w.record(one.Marker, one.Evidence)
+	}
+}
+
+func (w *Watch) record(m snapshot.Marker, e Evidence) {
+	if w.checked == nil {
+		w.checked = map[int32]int64{}
+	}
+	w.checked[m.Partition] = m.NextOffset
+	w.evidence.Add(e)
+}
+
+// Evidence describes the most complete recount so far.
+func (w *Watch) Evidence() Evidence {
+	e := w.evidence
+	e.lag = w.Lag()
+	return e
 }
 
 // Add merges another recount into e. A page that is in both counts once.
@@ -44,7 +68,10 @@ func (e *Evidence) Add(other Evidence) {
 		e.pages[page] = whole && (before || !seen)
 	}
 	e.counted, e.visits, e.expired = e.counted+other.counted, e.visits+other.visits, e.expired+other.expired
-	e.rejected, e.lag, e.newest = e.rejected+other.rejected, e.lag+other.lag, max(e.newest, other.newest)
+	e.rejected += other.rejected
+	e.newest = max(e.newest, other.newest)
+	e.lag.Uncounted += other.lag.Uncounted
+	e.lag.Unpublished += other.lag.Unpublished
 }
 
 // Summary describes a recount that found no difference.
@@ -53,13 +80,16 @@ func (e Evidence) Summary(now time.Time) string {
 	if e.rejected > 0 {
 		text += ", " + phrase.Count(e.rejected, "record") + " rejected"
 	}
-	switch {
-	case e.counted == 0:
-		return text
-	case e.newest > 0:
-		return text + ", latest visit " + phrase.Ago(now.Sub(time.UnixMilli(e.newest)))
+	if e.lag.Uncounted > 0 {
+		text += ", " + phrase.Count(e.lag.Uncounted, "record") + " not counted yet"
 	}
-	return text + ", " + phrase.Count(e.lag, "record") + " behind the topic"
+	if e.lag.Unpublished > 0 {
+		text += ", " + phrase.Count(e.lag.Unpublished, "record") + " counted but not published yet"
+	}
+	if e.counted > 0 && e.newest > 0 {
+		text += ", latest visit " + phrase.Ago(now.Sub(time.UnixMilli(e.newest)))
+	}
+	return text
 }
 
 func (e Evidence) extent() string {

@@ -60,7 +60,7 @@ func (w *Watch) Retained(ctx context.Context, client sarama.Client, compacted bo
 		group.Go(func() error {
 			a, err := readRetained(ctx, client, published, p, w.Input.Start[p], progress)
 			if err == nil {
-				results[i] = a.result(w.evidenceOf(a.marker, a.counted, a.newest), compacted)
+				results[i] = a.result(evidenceOf(a.marker, a.counted, a.newest), compacted)
 			}
 			return err
 		})

@@ -42,7 +42,7 @@ func TestAudit_ClaimsOnlyProvedTotals(t *testing.T) {
 			for i, value := range input[c.start:] {
 				a.add(&fetch.Record{Offset: c.start + int64(i), Time: 1000, Value: []byte(value)})
 			}
-			r := a.result(watchOf(false, 4).evidenceOf(m, a.counted, a.newest), false)
+			r := a.result(evidenceOf(m, a.counted, a.newest), false)
 			if got := cmp.Or(r.Difference, r.Evidence.Summary(time.Unix(4, 0))); !strings.Contains(got, c.want) {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
@@ -54,7 +54,9 @@ func TestEvidence_Summary(t *testing.T) {
 	for want, e := range map[string]Evidence{
 		"nothing to recount":                     {},
 		"nothing to recount, 9 records rejected": {rejected: 9},
-		"12 of 20000000 visits recounted, only increments compared (see --recount-all), 4 records behind the topic": {counted: 20_000_000, visits: 12, lag: 4},
+		"12 of 20000000 visits recounted, only increments compared (see --recount-all), 4 records not counted yet": {
+			counted: 20_000_000, visits: 12, lag: Lag{Uncounted: 4},
+		},
 	} {
 		if got := e.Summary(time.Now()); got != want {
 			t.Errorf("got %q, want %q", got, want)

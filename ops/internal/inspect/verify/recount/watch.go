@@ -31,8 +31,12 @@ type Watch struct {
 	Input        records.Bounds
 	Spans        *spans
 	ExpectsInput bool
-	// Evidence describes the most complete recount so far.
-	Evidence Evidence
+	// Delays is set by the caller if the snapshots are inconclusive.
+	Delays   Delays
+	activity activity
+	evidence Evidence
+	// checked holds, for each partition, the offset up to which evidence covers the totals.
+	checked map[int32]int64
 	// topicID is the ID of the input topic, or empty if the brokers report none.
 	topicID string
 	// snapshots holds the bounds of the snapshot topic when the watch started.
@@ -145,6 +149,7 @@ func (w *Watch) take(a *snapshot.Assembler, m *sarama.ConsumerMessage) error {
 	if err != nil {
 		return err
 	}
+	w.observe(message)
 	if next, complete := a.Add(message); complete && w.isInput(next.Position) {
 		w.Spans.add(next)
 	} else if message.Marker != nil && w.isInput(message.Marker.Position) {
@@ -180,6 +185,7 @@ func (w *Watch) markFirst() {
 			w.Spans.addMarker(m)
 		}
 	}
+	w.activity.countedFirst = w.activity.counted
 	w.first = map[int32]int64{}
 	for p, one := range w.Spans.ByPartition {
 		w.first[p] = one.Until
@@ -236,7 +242,7 @@ func send[T any](ctx context.Context, to chan<- T, v T) {
 func (w *Watch) Unproven(limit time.Duration) (reasons []string) {
 	for _, p := range slices.Sorted(maps.Keys(w.Input.End)) {
 		switch one := w.Spans.ByPartition[p]; {
-		case !w.stalled(p):
+		case !w.stalled(p), w.delayed(p):
 		case one == nil:
 			reasons = append(reasons, fmt.Sprintf("no complete snapshot of partition %d appeared in topic %s within %s", p, w.Job.SnapshotTopic, limit))
 		default:
@@ -244,7 +250,8 @@ func (w *Watch) Unproven(limit time.Duration) (reasons []string) {
 				p, one.Until, w.Input.End[p], limit))
 		}
 	}
-	if len(reasons) == 0 && w.ExpectsInput && w.Spans.Records() == 0 {
+	late := w.Delays.SlowCommit() || w.awaitsPublication()
+	if len(reasons) == 0 && !late && w.ExpectsInput && w.Spans.Records() == 0 {
 		reasons = append(reasons, fmt.Sprintf("topic %s received no messages between two snapshots within %s although a producer is declared", w.Job.Topic, limit))
 	}
 	return reasons
