@@ -51,7 +51,10 @@ func (a commands) topCommand() *cobra.Command {
 time and likes to each score.
 
 On a terminal, the ranking refreshes until you press Ctrl-C. Otherwise, or with -o json or -o csv,
-it is printed once. Numbers in JSON and CSV output are not rounded.`,
+it is printed once. Numbers in JSON and CSV output are not rounded.
+
+In CSV, page IDs are quoted, control characters are escaped as in \u009b, and an ID that starts
+with =, +, - or @ gets a leading apostrophe. JSON has the exact IDs.`,
 		Example: `  ops top
   ops top --view today -o csv >today.csv`,
 		Args: cobra.NoArgs,

@@ -61,7 +61,8 @@ func TestWrite_TableAndCSV(t *testing.T) {
 			t.Errorf("people see\n%s\nwant %q", &tableOut, want)
 		}
 	}
-	if want := "rank,page,popularity,clicks,stay,likes\n1,\"a\x1b[2J,\"\"b\"\"\",5.0,5.0,0.0,0.0\n"; !strings.HasPrefix(csvOut.String(), want) {
+	want := "rank,page,popularity,clicks,stay,likes\n" + `1,"a\u001b[2J,""b""",5.0,5.0,0.0,0.0` + "\n"
+	if !strings.HasPrefix(csvOut.String(), want) {
 		t.Errorf("got %q, want %q", &csvOut, want)
 	}
 }

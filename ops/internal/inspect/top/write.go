@@ -1,7 +1,6 @@
 package top
 
 import (
-	"encoding/csv"
 	"fmt"
 	"io"
 	"math/big"
@@ -43,21 +42,6 @@ func Write(w io.Writer, top web.Top, style table.Style) error {
 	}
 	_, err := fmt.Fprintln(w, "\n"+state)
 	return err
-}
-
-// WriteCSV writes a ranking as CSV, with unrounded numbers.
-func WriteCSV(w io.Writer, top web.Top) error {
-	c := csv.NewWriter(w)
-	if err := c.Write([]string{"rank", "page", "popularity", "clicks", "stay", "likes"}); err != nil {
-		return err
-	}
-	for i, p := range top.Pages {
-		if err := c.Write([]string{strconv.Itoa(i + 1), p.Page, p.Popularity, p.Clicks, p.Stay, p.Likes}); err != nil {
-			return err
-		}
-	}
-	c.Flush()
-	return c.Error()
 }
 
 // maxPageIDLen is the number of characters at which a page ID is truncated.
