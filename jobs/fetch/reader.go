@@ -106,9 +106,9 @@ func (r *Reader) LastResponse() time.Time {
 	return time.Time{}
 }
 
-// Unanswered returns how long the reader has been waiting for the leader. A reader that waits for its consumer sends
+// Unresponsive returns how long the reader has been waiting for the leader. A reader that waits for its consumer sends
 // no requests, so that time does not count.
-func (r *Reader) Unanswered(now time.Time) time.Duration {
+func (r *Reader) Unresponsive(now time.Time) time.Duration {
 	since := max(r.lastResponse.Load(), r.resumed.Load())
 	return time.Duration(max(0, now.UnixNano()-since))
 }

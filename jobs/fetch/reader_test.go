@@ -92,7 +92,7 @@ func TestReader_SlowConsumerIsNotAnUnresponsiveLeader(t *testing.T) {
 		delivered := make(chan error)
 		go func() { delivered <- r.deliver(t.Context(), out, Chunk{}) }()
 		time.Sleep(time.Minute)
-		if got := r.Unanswered(time.Now()); got != 0 {
+		if got := r.Unresponsive(time.Now()); got != 0 {
 			t.Errorf("while waiting for the consumer: got %v, want 0", got)
 		}
 		<-out
@@ -100,7 +100,7 @@ func TestReader_SlowConsumerIsNotAnUnresponsiveLeader(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)
-		if got := r.Unanswered(time.Now()); got != time.Second {
+		if got := r.Unresponsive(time.Now()); got != time.Second {
 			t.Errorf("a second later: got %v, want 1s", got)
 		}
 	})

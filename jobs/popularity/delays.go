@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// commitMemory is how long a slow commit is still reported after it has ended. Its totals are published in that time.
+// commitMemory is how long a slow commit is still reported after it completes. Its totals are published in that time.
 const commitMemory = 15 * time.Second
 
 // delays tracks the legitimate reasons why counted totals are not published yet. ops verify uses them to tell a
@@ -37,7 +37,7 @@ func (d *delays) timeCommit() (end func()) {
 	}
 }
 
-// commitSeconds returns the duration of the longest commit that is running or has ended within commitMemory.
+// commitSeconds returns the duration of the longest commit that is running or completed within commitMemory.
 func (d *delays) commitSeconds() float64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()

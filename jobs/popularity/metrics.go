@@ -56,7 +56,7 @@ func newMetrics() *metrics {
 	m.registry.MustRegister(m.records, m.bad, m.commit, m.lag, m.next, m.pages, m.buckets, m.future, m.waiting, m.failures, m.ready)
 	m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: request.CommitMetric,
-		Help: "Duration of the longest commit that is running or has ended in the last 15 seconds.",
+		Help: "Duration of the longest commit that is running or completed in the last 15 seconds.",
 	}, m.delays.commitSeconds))
 	m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: request.PublicationMetric,

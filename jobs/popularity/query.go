@@ -29,7 +29,7 @@ func (r *rankResult) isReady() bool {
 // maxQueryDelay is how long queries wait for the store to write a commit.
 const maxQueryDelay = time.Second
 
-// serveDuring runs write, which stores a commit and must not change the ledger. If that is slow, it answers queries in
+// serveDuring runs write, which stores a commit and must not change the ledger. If that is slow, it serves queries in
 // the meantime. Their results then include the records of that commit, which are counted again if it fails.
 func (e *engine) serveDuring(ctx context.Context, write func(context.Context) error) error {
 	started := time.Now()
@@ -120,13 +120,13 @@ func (e *engine) withFreshness(r rankResult, now time.Time) web.Standing {
 	s := web.Standing{Ranking: r.ranking, AsOf: r.committed}
 	for partition, next := range r.ranking.Offsets {
 		last := e.others.logEnd(partition)
-		unanswered := now.Sub(last.reportedAt)
+		waited := now.Sub(last.reportedAt)
 		if f := e.followers[partition]; f != nil {
 			last = logEnd{f.reader.HighWater(), f.reader.LastResponse()}
-			unanswered = f.reader.Unanswered(now)
+			waited = f.reader.Unresponsive(now)
 		}
 		s.Lag += max(last.offset-next, 0)
-		s.Stale = s.Stale || unanswered > staleAfter
+		s.Stale = s.Stale || waited > staleAfter
 		if last.reportedAt.Before(s.AsOf) {
 			s.AsOf = last.reportedAt
 		}

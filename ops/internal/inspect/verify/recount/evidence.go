@@ -34,7 +34,7 @@ func (w *Watch) Record(partition int32, r *Recount, newest int64) {
 	w.record(m, evidenceOf(m, r, newest))
 }
 
-// RecordRetained replaces the evidence of the increments with that of a recount of the retained records.
+// RecordRetained replaces the evidence of the increments with the results of a full recount.
 func (w *Watch) RecordRetained(results []Result) {
 	w.evidence = Evidence{}
 	clear(w.checked)

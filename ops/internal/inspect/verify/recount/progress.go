@@ -26,7 +26,7 @@ type Delays struct {
 // SlowCommit reports whether a commit explains why the snapshots do not advance.
 func (d Delays) SlowCommit() bool { return d.Commit >= slowCommit && d.Commit < hungCommit }
 
-// activity is what the snapshot topic shows of a calculator between two markers.
+// activity holds the signs of progress that the snapshot topic has between two markers.
 type activity struct {
 	// counted holds the offsets of the latest ranking, which is published in every interval. countedFirst holds those
 	// of the latest ranking that existed when the watch started.
@@ -61,7 +61,7 @@ func (w *Watch) awaitsPublication() bool {
 	return w.activity.publishing || w.Delays.NextPublication > 0
 }
 
-// Lag is the number of records that the published totals omit, of those that existed when the watch started.
+// Lag is the number of records that existed when the watch started, but are missing from the published totals.
 type Lag struct {
 	// Uncounted records are missing from the latest ranking too. Unpublished records are counted.
 	Uncounted, Unpublished int64
