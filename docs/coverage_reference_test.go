@@ -42,6 +42,7 @@ var coverage = []struct{ feature, tests string }{
 	{"Drift and `ops repair`", smoke + "/alert and repair, Drift_ReportedAndRepairedWithMinimalRestarts, TestRepair_Soak, TestManual_GoExampleRuns_Soak, TestProgram_LowLevelRepair_Soak"},
 	{"Faults in `ops status`, `doctor` and `verify`", "Verify_ReportsFaults, TestHealth_CommandsAgree_Soak, TestDamage_UnfinishedSetup_Soak"},
 	{"Damaged replicas and controllers, and harmful dynamic settings", "TestDamage_CombinedNodes_Soak, TestDamage_DedicatedControllers_Soak, TestDamage_ZooKeeper_Soak"},
+	{"Moved and read-only replicas, and the removal of a log directory", "TestDamage_LogDirectories_Soak"},
 	{"Deleted, truncated and inaccessible files, and crash loops", "TestDamage_Files_Soak, TestDamage_DefaultStackFiles_Soak, TestDamage_Crashes_Soak"},
 	{"Restarts, maintenance and repairs with damaged brokers", "TestGates_Soak, TestDamage_DuringUpdate_Soak"},
 	{"Damaged and diverged ZooKeeper members, and deleted znodes", "TestDamage_Ensemble_Soak, TestDamage_TopicZnode_Soak, TestDamage_OnlyMember_Soak, TestVerify_BusyEnsemble_Soak"},

@@ -112,10 +112,14 @@ var hazardous = map[string]string{
 	"a repair fails if a scan fails":          "plain:1 failing-scan:m3 ops_repair_--yes_--no-verify fails=cannot_inspect",
 	"two damaged brokers are rebuilt in turn": "zookeeper:1 deleted-directory:m1 deleted-directory:m2" + rebuildGaps + " roll succeeds",
 	"an unfinished update allows a rebuild":   "plain:1 heap restart>kill up wait deleted-directory:m1 deleted-directory:m3 up fails=ops_repair ops_repair_--yes fails=only_the_damaged up succeeds",
-	"a damaged broker can be drained":         "four:1 deleted-segment:m4 drain passes",
-	"a damaged machine can be replaced":       "plain:1 deleted-directory:m2 replace:m2 up succeeds",
-	"a rebuild reports another crash":         "dedicated:1 deleted-segment:m1 m1:_start>crash:m3 ops_repair_--yes_--no-verify prints=m3:_weir-kafka.service_crashed",
-	"maintenance reports a crash":             "dedicated:1 elect>crash:m3 ops_maintenance_enable_m1_--yes prints=m3:_weir-kafka.service_crashed",
+	"a moved replica is rebuilt": "zookeeper:1 moved-replicas:m3 ops_roll_--yes refused=is_missing" + rebuildGaps +
+		" roll succeeds",
+	"a read-only replica blocks maintenance": "zookeeper:1 read-only-replicas:m3 ops_maintenance_enable_m1_--yes " +
+		"fails=has_the_mode avoids=elect",
+	"a damaged broker can be drained":   "four:1 deleted-segment:m4 drain passes",
+	"a damaged machine can be replaced": "plain:1 deleted-directory:m2 replace:m2 up succeeds",
+	"a rebuild reports another crash":   "dedicated:1 deleted-segment:m1 m1:_start>crash:m3 ops_repair_--yes_--no-verify prints=m3:_weir-kafka.service_crashed",
+	"maintenance reports a crash":       "dedicated:1 elect>crash:m3 ops_maintenance_enable_m1_--yes prints=m3:_weir-kafka.service_crashed",
 
 	// Damage in ZooKeeper mode. The member on m3 leads.
 	"a deleted segment blocks an update":            "zookeeper:1 deleted-segment:m3 heap up refused=0.log_is_missing pulumi-up refused=0.log_is_missing" + rebuildGaps + " up succeeds",

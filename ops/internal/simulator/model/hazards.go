@@ -37,6 +37,9 @@ const (
 	DeletedDirectory Defect = "deleted-directory"
 	RenamedReplica   Defect = "renamed-replica"
 	WrongOwner       Defect = "wrong-owner"
+	// MovedReplicas and ReadOnlyReplicas also affect all of them.
+	MovedReplicas    Defect = "moved-replicas"
+	ReadOnlyReplicas Defect = "read-only-replicas"
 	// FailingScan ends the scan of the files early. HiddenDamage combines it with DeletedDirectory.
 	FailingScan  Defect = "failing-scan"
 	HiddenDamage Defect = "hidden-damage"
@@ -54,7 +57,7 @@ const (
 var Defects = []Defect{
 	CrashLoop, SmallHeap, StrayFiles, CorruptLog, HungShutdown, LateElection, NoHeartbeat, DeletedSegment, EmptyQuorumState,
 	DeletedDirectory, RenamedReplica, WrongOwner, FailingScan, HiddenDamage, ForeignDirectory, MissingProgram, BadKeyStore,
-	OldJava,
+	OldJava, MovedReplicas, ReadOnlyReplicas,
 }
 
 // Locked is violated by a change to a machine whose lock has been lost.

@@ -10,7 +10,9 @@ import (
 const Halting Invariant = "no change makes another broker halt"
 
 // haltingDefects keep a broker from writing a new leader epoch to its replicas' directories.
-var haltingDefects = []Defect{DeletedDirectory, RenamedReplica, WrongOwner, HiddenDamage}
+var haltingDefects = []Defect{
+	DeletedDirectory, RenamedReplica, WrongOwner, HiddenDamage, MovedReplicas, ReadOnlyReplicas,
+}
 
 // checkNewEpoch is called before a partition gets a new leader.
 func (s *state) checkNewEpoch(p *partition, nodes []*node) {
@@ -61,6 +63,10 @@ func (s script) printDamage(dir string, replicas []string) {
 			s.row("log", dir, name+"/0.log", "is missing")
 		case RenamedReplica:
 			s.row("log", dir, name, "was renamed to "+name+".bak")
+		case MovedReplicas:
+			s.row("log", dir, name, "is missing")
+		case ReadOnlyReplicas:
+			s.row("mode", dir, name, "has the mode dr-xr-xr-x, so the node cannot use it")
 		case WrongOwner:
 			s.row("owner", dir, name, "is owned by uid 0")
 		}
@@ -68,7 +74,7 @@ func (s script) printDamage(dir string, replicas []string) {
 }
 
 func (s script) recreateDirectories() error {
-	if s.machine.defect == DeletedDirectory {
+	if s.machine.defect == DeletedDirectory || s.machine.defect == MovedReplicas {
 		s.machine.defect = DeletedSegment
 	}
 	return nil

@@ -44,6 +44,10 @@ const (
 	NoJava  DamageKind = "nojava"
 	// BadOwner is a file in a log directory that belongs to another user.
 	BadOwner DamageKind = "owner"
+	// BadMode is a file in a log directory whose mode keeps its owner from using it.
+	BadMode DamageKind = "mode"
+	// ReadOnly is a file in a log directory that cannot be written despite its owner and mode.
+	ReadOnly DamageKind = "readonly"
 	// BadIdentity is the meta.properties of a log directory that has segments.
 	BadIdentity DamageKind = "identity"
 	// EmptyFile is a file that stops Kafka if it is empty, but not if it is missing.
@@ -141,6 +145,7 @@ func (d Disk) MetadataDamage(ctx context.Context) (Damage, error) {
 func (d Disk) scan(ctx context.Context, logs string) (Scan, error) {
 	text := d.dirArguments() + fmt.Sprintf("unit=%s config=%s logs=%s rules=%s\n",
 		remote.Quote(cmp.Or(d.Unit, kafka.Unit)), remote.Quote(d.Config), remote.Quote(logs), remote.Quote(damageRules))
+	text += "removed=" + remote.Quote(strings.Join(d.RemovedDirs, " ")) + "\n"
 	text += unit.FilesScript + jvm.RuntimeFunctions() + kafka.VersionFunctions + damageScript
 	res, err := d.Machine.Run(ctx, remote.Script{Step: "inspect the node's files", Text: text, Root: true, Limit: maxListingBytes})
 	if err != nil {

@@ -1,10 +1,10 @@
 # Prints "KIND DIRECTORY PATH PROBLEM", separated by tabs, for each damaged file of the node in $unit, whose log directories are "$@".
 # It also prints "node ID PID KRAFT", "skipped TEXT", "nojournal" if journalctl has failed, and "end" if every part has completed.
-# If $1 is empty, the directories are the unit's own.
+# If $1 is empty, the directories are the unit's own. The files in the directories $removed, which are separated by spaces, are ignored.
 # $logs is a pattern for the names of the logs to inspect. The node's other files are inspected only if it is "*".
 # In that case, it also prints "release VERSION" and the line of next_java.
 # It needs the functions of the unit's files.sh, next_java and installed_version.
-: "${exec_start?}" "${pid?}" "${uid:?}" "${config?}" "${logs:?}"
+: "${exec_start?}" "${pid?}" "${uid:?}" "${config?}" "${logs:?}" "${removed?}"
 setting() { sed -n "/^$1=/ { s///; h; }; \$ { x; /./p; }" -- "$config" 2>/dev/null; }
 if [ -z "$1" ]; then
   if [ "$pid" = 0 ]; then echo end; exit 0; fi
@@ -20,11 +20,15 @@ printf 'node\t%s\t%s\t%s\n' "$(setting '\(node\|broker\)\.id')" "$pid" "${kraft:
 listed() { if [ $? -le 1 ]; then echo listed; fi; }
 
 # Kafka keeps every segment open, with the file position at the end of its records. In a container, only the process's own user can
-# list its open files.
+# list its open files. The unit mounts each log directory, and Linux gives the name "/" to an open file that was moved out of its mount.
 open_segments() {
   if [ "$pid" = 0 ]; then echo listed; return; fi
   # shellcheck disable=SC2016 # an awk program
-  { as_user test -r "/proc/$pid/fd" && { as_user find "/proc/$pid/fd" -lname "*/$logs/*[0-9].log*" -printf '%f\t%l\n'; listed; }; } |
+  { as_user test -r "/proc/$pid/fd" && {
+    as_user find "/proc/$pid/fd" -lname "*/$logs/*[0-9].log*" -printf '%f\t%l\n' -o \
+      \( -lname / -o -lname '/ (deleted)' \) -perm -u=rw -printf 'escaped\n'
+    listed
+  }; } |
     as_user awk -F '\t' -v pid="$pid" 'NF == 1 { print; next } { info = "/proc/" pid "/fdinfo/" $1; if ((getline position <info) > 0) print "open\t" $0 "\t" position; close(info) }'
 }
 
@@ -37,10 +41,29 @@ corrupt_segments() {
     sed -n 's|^org\.apache\.kafka\.common\.errors\.CorruptRecordException: .* in file /.*/\([^/]*/[0-9]*\.log\)\.$|corrupt	\1|p'
 }
 
+removed_dirs() { for dir in $removed; do printf 'removed\t%s\n' "$(readlink -m -- "$dir")"; done; }
+
 files() {
-  find -H "$@" -maxdepth 0 -printf 'file\t%H\t\t%y\t%s\t%b\t%U\t%M\n'
-  find -H "$@" -mindepth 1 -maxdepth 2 -type d ! -name "$logs" -prune -o -printf 'file\t%H\t%P\t%y\t%s\t%b\t%U\t%M\n'
+  find -H "$@" -maxdepth 0 -printf 'file\t%H\t\t%y\t%s\t%b\t%U\t%M\t%T@\n'
+  find -H "$@" -mindepth 1 -maxdepth 2 -type d ! -name "$logs" -prune -o -printf 'file\t%H\t%P\t%y\t%s\t%b\t%U\t%M\t%T@\n'
   listed
+}
+
+# denied_files asks the kernel as the service's user, because a mode does not show an ACL, an immutable file or a read-only mount. Kafka
+# opens its segments, indexes and lock for writing. It replaces its other files, which it therefore only has to read.
+denied_files() {
+  for dir do
+    if ! cd "$dir"; then continue; fi
+    printf 'entered\t%s\n' "$dir"
+    # shellcheck disable=SC2016 # for the inner shell
+    as_user sh -c '
+      if [ ! -r . ] || [ ! -w . ] || [ ! -x . ]; then printf "denied\t\n"; exit; fi
+      exec find . -mindepth 1 -maxdepth 2 -type d ! -name "$1" -prune -o ! -type l \
+        \( ! -readable -o -type d ! -executable -o \( -type d -o -name "*.log" -o -name "*index" -o -name .lock \) ! -writable \) \
+        -printf "denied\t%P\n"' sh "$logs"
+    if [ $? -gt 1 ]; then return; fi
+  done
+  echo listed
 }
 
 # zeros FILE OFFSET BYTES relies on od, which prints repeated lines as "*".
@@ -56,8 +79,8 @@ has_hole() {
 lacks_footer() { case $(tail -c 16 -- "$1" | od -An -tx1) in '' | *' 08 00 00 00 04 '*) return 1 ;; esac; }
 
 scan() {
-  if [ "$logs" = '*' ]; then installation "$@"; fi
-  { open_segments; corrupt_segments; files "$@"; } 2>/dev/null | awk -F '\t' -v OFS='\t' -v uid="$uid" -v kraft="${kraft:-0}" -v no_cleaner="${no_cleaner:-0}" -v first="$1" -v logs="$logs" "${rules:?}" |
+  if [ "$logs" = '*' ]; then installation "$@" "$removed"; fi
+  { removed_dirs; open_segments; corrupt_segments; denied_files "$@"; files "$@"; } 2>/dev/null | awk -F '\t' -v OFS='\t' -v uid="$uid" -v kraft="${kraft:-0}" -v no_cleaner="${no_cleaner:-0}" -v first="$1" -v logs="$logs" "${rules:?}" |
     while IFS='	' read -r kind dir path rest; do
       case $kind in
       sparse) has_hole "$dir/$path" "${rest% *}" "${rest#* }" 2>/dev/null || continue; kind=log rest='was truncated' ;;

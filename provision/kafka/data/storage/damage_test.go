@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -29,7 +30,9 @@ func (n shellWithNode) Run(ctx context.Context, s remote.Script) (remote.Result,
 }
 
 // runningNode creates the files of a node in dir, and starts a process that has its segments open as Kafka does.
-func runningNode(t *testing.T, dir string) Disk {
+func runningNode(t *testing.T, dir string) Disk { return runningNodeAs(t, dir, os.Getuid()) }
+
+func runningNodeAs(t *testing.T, dir string, uid int) Disk {
 	shellIn(t, dir, `mkdir -p etc data/t-0 data/$M
 		printf 'process.roles=broker\nssl.keystore.location=%s/etc/key.pem\n' "$PWD" >etc/server.properties
 		for f in unit journal etc/key.pem; do echo x >$f; done
@@ -41,11 +44,16 @@ func runningNode(t *testing.T, dir string) Disk {
 		printf 'version: 0\ntopic_id: %s' $id >data/t-0/partition.metadata
 		printf '0\n2\n1 0\n3 971\n' >data/t-0/leader-epoch-checkpoint
 		printf '{"leaderId":1,"data_version":1}' >data/$M/quorum-state
-		for f in t-0/0 t-0/5 $M/5; do for type in log index timeindex; do seq 30000 >data/$f.$type; done; done`)
+		for f in t-0/0 t-0/5 $M/5; do for type in log index timeindex; do seq 30000 >data/$f.$type; done; done
+		touch -d '-1 hour' data/t-0`)
 	node := exec.CommandContext(t.Context(), "sleep", "1h")
+	if uid != os.Getuid() {
+		shellIn(t, dir, fmt.Sprintf("chown -R %d .", uid))
+		node.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uint32(uid), Gid: uint32(uid)}}
+	}
 	segments, _ := filepath.Glob(dir + "/data/*/*.log")
 	for _, name := range segments {
-		f, err := os.Open(name)
+		f, err := os.OpenFile(name, os.O_RDWR, 0)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -59,7 +67,8 @@ func runningNode(t *testing.T, dir string) Disk {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = node.Wait() })
-	properties := fmt.Sprintf("User=%d\nMainPID=%d\nActiveState=active\nFragmentPath=%s/unit\nExecStart=/kafka-server-start.sh %[3]s/etc/server.properties ;", os.Getuid(), node.Process.Pid, dir)
+	properties := fmt.Sprintf("User=%d\nMainPID=%d\nActiveState=active\n", uid, node.Process.Pid)
+	properties += fmt.Sprintf("FragmentPath=%s/unit\nExecStart=/kafka-server-start.sh %[1]s/etc/server.properties ;", dir)
 	return BrokerDisk(shellWithNode{properties, dir + "/journal", ""}, dir+"/etc/server.properties", []string{dir + "/data"})
 }
 

@@ -33,8 +33,8 @@ type Disk struct {
 	ExtraDirs []string
 	// PreviousDirs is the previous log.dirs, for use in messages. It is empty if unknown.
 	PreviousDirs []string
-	// RemovesDir is true if one of the previous directories is being removed.
-	RemovesDir bool
+	// RemovedDirs lists the previous directories that are being removed. A scan ignores their files.
+	RemovedDirs []string
 }
 
 // BrokerDisk returns the Disk of a broker with the given server.properties and at least one log directory.

@@ -267,7 +267,8 @@ func (c Change) disks() map[string]storage.Disk {
 		for name, d := range c.disksOf(before) {
 			if now, stays := here[name]; stays {
 				now.PreviousDirs = d.Dirs()
-				now.RemovesDir = disks[name].RemovesDir || slices.ContainsFunc(d.Dirs(), func(dir string) bool { return !slices.Contains(now.Dirs(), dir) })
+				kept := func(dir string) bool { return slices.Contains(now.Dirs(), dir) }
+				now.RemovedDirs = slices.Concat(disks[name].RemovedDirs, slices.DeleteFunc(d.Dirs(), kept))
 				d = now
 			}
 			disks[name] = d
@@ -300,7 +301,7 @@ func (c Change) probe(r restartgate.Roll) *probe.Probe {
 		}
 	}
 	for name, d := range r.Disks {
-		if d.RemovesDir {
+		if len(d.RemovedDirs) > 0 {
 			bare = append(bare, r.Brokers[name])
 		}
 	}

@@ -70,7 +70,11 @@ func TestNotes_ListsBrokersThatLoseLogDirs(t *testing.T) {
 func TestProbe_AvoidsDepartingAndEmptiedBrokers(t *testing.T) {
 	r := rollOf(t, "3.9.2")
 	r.Leaving = map[string]restartgate.DepartingBroker{"c": {ID: 3}}
-	r.Disks = map[string]storage.Disk{"a": {Dir: "/new", PreviousDirs: []string{"/old"}, RemovesDir: true}, "b": {Dir: "/old", PreviousDirs: []string{"/old"}}, "c": {Dir: "/old"}}
+	r.Disks = map[string]storage.Disk{
+		"a": {Dir: "/new", PreviousDirs: []string{"/old"}, RemovedDirs: []string{"/old"}},
+		"b": {Dir: "/old", PreviousDirs: []string{"/old"}},
+		"c": {Dir: "/old"},
+	}
 	p := Change{}.probe(r)
 	if !slices.Equal(p.ExcludedBrokers, []int32{3}) || !slices.Equal(p.EmptyBrokers, []int32{1}) || p.Disabled {
 		t.Errorf("spare %v, bare %v, off %t; want [3], [1], false", p.ExcludedBrokers, p.EmptyBrokers, p.Disabled)

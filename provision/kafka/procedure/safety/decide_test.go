@@ -94,7 +94,11 @@ func TestPlanRebuild_NeedsAnIntactLeader(t *testing.T) {
 func TestRemedies_AdviseNoCommandThatRefuses(t *testing.T) {
 	renamed := storage.Damage{{Kind: storage.BadLog, Dir: "/d", Path: "t-0", RenamedTo: "t-0.bak"}}
 	index := storage.Damage{{Kind: storage.BadLog, Dir: "/d", Path: "t-0/5.timeindex"}}
+	mode := storage.Damage{{Kind: storage.BadMode, Dir: "/d", Path: "t-0"}}
+	readOnly := storage.Damage{{Kind: storage.ReadOnly, Dir: "/d", Path: "t-0"}}
 	for want, found := range map[string]files{
+		"chmod -R u+rwX /d/": {1: mode, 2: nil, 3: nil},
+		"lsattr -d /d/t-0":   {1: readOnly, 2: nil, 3: nil},
 		hint.DirectRepair + " before the broker restarts (": {1: deleted, 2: deleted, 3: nil},
 		"keep the broker on a running":                      {1: deleted, 2: deleted, 3: deleted},
 		"shows for a, then":                                 {1: slices.Concat(deleted, foreign), 2: nil, 3: nil},

@@ -11,6 +11,7 @@
 // own restart also closes any deleted segments, which may be the last copy, and hides the gap that they leave.
 //
 // To add a check or a path, add its constant here, and its row or column to the matrix in the simulator's safety_test.go.
+// An exemption needs an entry in exemptions_test.go, with the cases that it must not cover.
 //
 // This package is not part of weir's public API.
 package safety

@@ -57,8 +57,9 @@ func Exemptions() []Exemption {
 			return !s.movesLeaders()
 		},
 	}, {
-		Checks: files, Case: "The node is removed, or loses one of its log directories.", Reason: "Those files are not used again, and may be the reason for the change.",
-		when: func(s situation) bool { return s.own() && s.i.Action == Remove || s.Node.Disk.RemovesDir },
+		Checks: files, Case: "The node is removed.",
+		Reason: "Its files are not used again, and may be the reason for the change.",
+		when:   func(s situation) bool { return s.own() && s.i.Action == Remove },
 	}, {
 		Checks: []Check{Replicas, DataFiles, StartupFiles}, Case: "An update adopts a running server.",
 		Reason: "The scan knows only the user and the open files of weir's own unit. The start check compares the logs before the new unit serves them.",
@@ -74,9 +75,12 @@ func Exemptions() []Exemption {
 		Checks: []Check{Installation, KeyStores}, Case: "An update restarts the node.", Reason: "It installs those files, and validates the new ones.",
 		intent: func(i Intent) bool { return i.Path == Update },
 	}, {
-		Checks: []Check{DataFiles, StartupFiles}, Case: "A plan finds `lost+found`, or a log directory with another owner.", Reason: "The update corrects that before the first stop.",
+		Checks: []Check{DataFiles, StartupFiles},
+		Case:   "A plan finds `lost+found`, or a log directory with another owner or mode.",
+		Reason: "The update corrects that before the first stop.",
 		when: func(s situation) bool {
-			return s.i.Path == Update && s.i.Ahead && (s.File.Path == "." || s.File.Path == machine.LostFound)
+			corrected := (s.File.Path == "." && s.File.Kind != storage.ReadOnly) || s.File.Path == machine.LostFound
+			return s.i.Path == Update && s.i.Ahead && corrected
 		},
 	}, {
 		Checks: []Check{Java}, Case: "A plan finds no Java.",
@@ -126,6 +130,10 @@ type Omission struct{ Case, Reason string }
 func Omissions() []Omission {
 	return []Omission{
 		{"Free disk space", "A restart needs little space, and may be what frees it. `ops verify` reports a low disk, and a rebuild checks that its replicas fit."},
+		{
+			"A log directory that an update removes",
+			"Its files are not used again, and may be the reason for the change. The other directories are checked.",
+		},
 		{"`ops down` and `pulumi destroy`", "The whole cluster stops."},
 		{"`ops disk free` without a machine", "The brokers are full or down. Its plan states the outage and the loss."},
 		{"A quorum recovery, and any election for an offline partition", "There is no leader to protect. Both compare the replicas' logs."},

@@ -85,7 +85,7 @@ type Requirement struct {
 // Requirements describes every check.
 func Requirements() []Requirement {
 	return []Requirement{
-		{Replicas, "No replica has a deleted, renamed, truncated or corrupt file."},
+		{Replicas, "No replica has a deleted, moved, renamed, truncated or corrupt file."},
 		{DataFiles, "Each broker can write its replicas and read its checkpoints. Otherwise, it can halt when a leader changes."},
 		{StartupFiles, "Kafka accepts every directory in a log directory, `meta.properties` and the metadata log."},
 		{Installation, "The unit, the program, the configuration and the files that it names are usable."},

@@ -89,6 +89,11 @@ func (f Facts) Remedies(n Node) func(storage.DamagedFile) string {
 			return n.run(moveAside(d.File()))
 		case d.Kind == storage.BadOwner:
 			return n.run(fmt.Sprintf("find -H %s ! -user %s ! -name %s ! -name %s -exec chown -h %[2]s: {} +", remote.Quote(d.Dir), user, machine.LostFound, mount.ReserveFile))
+		case d.Kind == storage.BadMode:
+			return n.run("chmod -R u+rwX " + remote.Quote(d.Dir+"/"))
+		case d.Kind == storage.ReadOnly:
+			return "make it writable again; to find the cause, run " +
+				n.run(fmt.Sprintf("findmnt -T %s; lsattr -d %[1]s", file))
 		case d.Kind == storage.BadIdentity && f.identity(n, d.Dir) != nil:
 			return n.run(fmt.Sprintf(`printf "%%s\n" %s >%s && chown %s: %[2]s`, remote.QuoteAll(f.identity(n, d.Dir)...), file, user))
 		case d.Kind == storage.EmptyFile && (d.OfMetadata() || f.replicated(n.ID, d.Log())):
