@@ -69,6 +69,7 @@ func (s Spec) brokerState(n Node) machine.State {
 		}
 	}
 	state.Requires.Reach, state.Requires.Logs, state.Requires.OpenFiles = s.reach(n.ID), n.Layout.DataDirs(), s.brokerOpenFiles()
+	state.Requires.StartCheck = s.checksStarts()
 	if ports := s.Endpoints().Of(ForExternalClients).Ports(); len(ports) > 0 { // a running broker may be about to open them
 		state.Requires.Ports = map[string][]int{Unit: ports}
 	}

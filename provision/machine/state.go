@@ -71,6 +71,9 @@ type Requirements struct {
 	Heap int64
 	// Java is the minimum Java version, or 0 if Java is not needed.
 	Java int
+	// StartCheck is true if a broker runs the start check, which needs the Java module jdk.compiler. The broker
+	// also starts without that module.
+	StartCheck bool `json:",omitempty"`
 	// OpenFiles is the open file limit that the services need.
 	OpenFiles int
 }

@@ -16,7 +16,7 @@
 //   - architecture: Refused if the CPU architecture differs from the declared one.
 //   - tools: Refused if a program that weir's scripts need is missing.
 //   - java: Refused if Java is missing and cannot be installed, or if it is older than version 11 (17 for Kafka
-//     4).
+//     4). Advice if a broker's Java does not have the module jdk.compiler, which the start check needs.
 //   - ports: Refused if another process is listening on a required port.
 //   - mounts: Refused if /etc/fstab lists a disk for a data directory that is not mounted, or if a data directory
 //     is on another mount than the one that weir recorded.

@@ -2,6 +2,7 @@ package preflight
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 
 	"weir/provision/machine"
@@ -80,6 +81,12 @@ func checkJava(s observation, r *Result) {
 			machine.NewerJava)
 	case s.probe.java != "":
 		r.note(s, "Java %s at %s", or(s.probe.javaVersion, "(unknown version)"), s.probe.java)
+		checksStarts := slices.ContainsFunc(s.States, func(st machine.State) bool { return st.Requires.StartCheck })
+		if checksStarts && s.probe.noCompiler {
+			r.advise(s, s.probe.java+" has no module jdk.compiler, so the broker would start unchecked after a crash",
+				"a Java runtime that can run the start check (docs/power-failures.md)",
+				"install a Java runtime that has the module jdk.compiler, such as the one of the distribution")
+		}
 	case len(s.missing) > 0:
 		for _, reason := range s.missing {
 			r.refuse(s, reason.Found, reason.Expected, reason.Next)

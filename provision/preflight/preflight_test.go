@@ -121,6 +121,11 @@ func TestChecks_AttributeEachFault(t *testing.T) {
 		}, "ports", Refuse, "port 9092 is taken"},
 		{"tools are missing", func(s *observation) { s.probe.missingTools = []string{"bash", "flock"} }, "tools", Refuse, "missing commands: bash, flock"},
 		{"Java is too old", func(s *observation) { s.probe.javaVersion = "1.8.0_402" }, "java", Refuse, "/usr/bin/java is Java 1.8.0_402"},
+		{"a broker's Java has no compiler", func(s *observation) {
+			s.probe.noCompiler = true
+			s.States[1].Requires.StartCheck = true
+		}, "java", Advise, "/usr/bin/java has no module jdk.compiler"},
+		{"nothing needs the compiler", func(s *observation) { s.probe.noCompiler = true }, "", "", ""},
 		{"Java is missing and cannot be installed", func(s *observation) {
 			s.probe.java, s.installs = "", s.combinedState().Packages
 			s.missing = []machine.Reason{machine.Missing(s.installs[0], "apt-get knows none\nE: more")}

@@ -30,6 +30,8 @@ type probeResult struct {
 	// java is the path of the java command, or empty if there is none. javaVersion is the version that it
 	// reports.
 	java, javaVersion string
+	// noCompiler is true if that Java is known not to have the module jdk.compiler.
+	noCompiler bool
 	// missingTools lists the required tools that are not installed.
 	missingTools []string
 	mounts       mount.Table
@@ -72,6 +74,8 @@ func parseProbe(output *reply.Recorder, s Subject) (probeResult, error) {
 			a.readFiles(f[1])
 		case f[0] == "java" && len(f) == 3:
 			a.java, a.javaVersion = reply.Clip(f[1]), reply.Clip(f[2])
+		case f[0] == "nomodule" && f[1] == "jdk.compiler":
+			a.noCompiler = true
 		case f[0] == "lacks" && slices.Contains(tools, f[1]):
 			a.missingTools = append(a.missingTools, f[1])
 		case f[0] == "unsupported":
@@ -172,8 +176,8 @@ var tools = []string{
 }
 
 // probePrelude collects the facts that do not depend on the machine's components. It prints the clock first,
-// because the arrival time of that line is used to compute the offset. It starts java only if the version is
-// not available from the release file.
+// because the arrival time of that line is used to compute the offset. It starts java only if the version or
+// the modules are not available from the release file.
 const probePrelude = `export LC_ALL=C PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 tab=$(printf '\t')
 row() { # FIELD...: a line in one write, as others write at the same time
@@ -194,6 +198,8 @@ done </proc/1/limits
 if [ -n "$java" ]; then
   [ -n "$version" ] || version=$(timeout $((10 * times)) java -version 2>&1 | sed -n 's/.* version "\([^"]*\)".*/\1/p' | head -n 1)
   row java "$java" "$version"
+  modules=$(grep -s ^MODULES= "$home/release" || timeout $((10 * times)) java -Xmx32m --list-modules 2>/dev/null)
+  case $modules in *jdk.compiler*) ;; *java.base*) row nomodule jdk.compiler ;; esac
 fi
 sed -n '1,4000s/^/mount\t/p' /proc/self/mountinfo
 ip -o address show 2>/dev/null | awk '{ sub("/.*", "", $4); print "address\t" $4 }' | head -n 1000

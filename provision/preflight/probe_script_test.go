@@ -1,10 +1,39 @@
 package preflight
 
 import (
+	"fmt"
+	"os"
 	"os/exec"
 	"strings"
 	"testing"
 )
+
+func TestProbeScript_FindsJavaWithoutCompiler(t *testing.T) {
+	const version = `JAVA_VERSION="17.0.13"` + "\n"
+	for name, c := range map[string]struct {
+		release, listed string
+		want            bool
+	}{
+		"in the release file":     {version + `MODULES="java.base jdk.compiler"`, "", false},
+		"not in the release file": {version + `MODULES="java.base java.compiler"`, "", true},
+		"listed":                  {version, "java.base@17 jdk.compiler@17", false},
+		"not listed":              {version, "java.base@17 java.compiler@17", true},
+		"unknown":                 {version, "", false},
+	} {
+		home := t.TempDir()
+		if err := os.WriteFile(home+"/release", []byte(c.release), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		fakes := fmt.Sprintf("times=1\ncommand() { echo %s/bin/java; }\ntimeout() { echo %s; }\n", home, c.listed)
+		out, err := exec.Command("sh", "-c", "mkdir "+home+"/bin\n"+fakes+probePrelude+"echo end").Output()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := parseLines(string(out)); got.noCompiler != c.want || err != nil {
+			t.Errorf("%s: got %t, %v; want %t", name, got.noCompiler, err, c.want)
+		}
+	}
+}
 
 func TestProbeScript_ConcurrentLinesDoNotInterleave(t *testing.T) {
 	const writers = `
