@@ -138,6 +138,7 @@ func (e *Env) lifecycle() *lifecycle.Env {
 	return &lifecycle.Env{
 		Fleet: e.Fleet, Store: e.Store, Project: e.Project, KeepData: e.KeepData, SkipUnreachable: e.SkipUnreachable,
 		ConfirmedReplacements: e.ReplaceMachines, Abandoned: e.AbandonMachines, ContainerPlan: e.containers.plan,
+		OnDrift: e.Repair.noteDrift,
 	}
 }
 

@@ -73,7 +73,7 @@ func (r Rebalance) Update(ctx context.Context, req infer.UpdateRequest[Rebalance
 
 // brokers returns false if the phase has to be skipped. cluster is empty while it is unknown.
 func (r Rebalance) brokers(ctx context.Context, cluster string) (c brokerChange, runs bool, err error) {
-	if cluster == "" || value(r.env.Repair).CertificatesOnly {
+	if cluster == "" || (r.env.Repair != nil && r.env.Repair.CertificatesOnly) {
 		return c, false, nil
 	}
 	c, err = r.env.brokers.From(r.env.update, kafkaIdentity(cluster))

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi/sdk/v3/go/common/resource"
@@ -32,6 +33,23 @@ type Repair struct {
 	// Cluster is the URN of a Cluster resource, or "" for the cluster in the stack file. Applied replaces that resource's inputs.
 	Cluster resource.URN
 	Applied applied.Record
+
+	// onlyCertificate maps each [driftKey] of the repair's refreshes to [machine.Difference.OnlyCertificate], which
+	// the resource's state does not have.
+	onlyCertificate sync.Map
+}
+
+// driftKey identifies a difference in the state of a resource.
+type driftKey struct{ machine, kind, target string }
+
+// noteDrift records the differences that a refresh has found on a machine. r can be nil.
+func (r *Repair) noteDrift(machineName string, differences []machine.Difference) {
+	if r == nil {
+		return
+	}
+	for _, d := range differences {
+		r.onlyCertificate.Store(driftKey{machineName, d.Kind, d.Target}, d.OnlyCertificate())
+	}
 }
 
 // OfProgram reports whether the run repairs a Cluster resource, and therefore runs the user's program. r can be nil.
@@ -92,7 +110,7 @@ func (r *Repair) skips(req p.DiffRequest, d descriptor) bool {
 	if !r.CertificatesOnly {
 		return d.keptByRepair != nil && d.keptByRepair(req)
 	}
-	due, other := classifyDrift(req.State)
+	due, other := r.classifyDrift(req.State)
 	if !due && !differs(req.State, req.Inputs, certificatesKey) && !differs(req.State, req.Inputs, "login", "certificate") && !differs(req.State, req.Inputs, "login", "identity") {
 		return true
 	}
@@ -106,7 +124,7 @@ func (r *Repair) skips(req p.DiffRequest, d descriptor) bool {
 const maxListedDrift = 3
 
 // classifyDrift reports whether a refresh found a node that has to load a certificate, and lists the other differences.
-func classifyDrift(state property.Map) (due bool, other []string) {
+func (r *Repair) classifyDrift(state property.Map) (due bool, other []string) {
 	if machines := state.Get("machines"); machines.IsMap() {
 		for name := range machines.AsMap().AllStable {
 			if adapter.TextAt(state, "machines", name, "unreachable") != "" {
@@ -118,8 +136,8 @@ func classifyDrift(state property.Map) (due bool, other []string) {
 		for name, differences := range drift.AsMap().AllStable {
 			for _, value := range differences.AsArray().All {
 				field := func(name string) string { return adapter.TextAt(value.AsMap(), name) }
-				d := machine.Difference{Kind: field("kind"), Target: field("target"), Found: field("found"), Expected: field("expected")}
-				if d.OnlyCertificate() {
+				d := machine.Difference{Kind: field("kind"), Target: field("target"), Found: field("found")}
+				if only, _ := r.onlyCertificate.Load(driftKey{name, d.Kind, d.Target}); only == true {
 					due = true
 				} else {
 					other = append(other, fmt.Sprintf("%s %s on %s (%s)", machine.Noun(d.Kind), d.Target, name, d.Found))

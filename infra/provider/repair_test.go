@@ -46,21 +46,22 @@ func TestRepair_DetectsChangedInputs(t *testing.T) {
 func TestRepair_SkipsResources(t *testing.T) {
 	const (
 		renewed    = `"certificates": {"a": {"certificate": "X"}}`
-		restartDue = `{"kind": "service", "expected": "enabled, running", "found": "enabled, running, restart due: it expires"}`
+		restartDue = `{"kind": "service", "target": "due"}`
 		stopped    = `{"kind": "service", "expected": "enabled, running", "found": "enabled, inactive (dead)"}`
 	)
-	certificates := Repair{CertificatesOnly: true}
+	certificates := &Repair{CertificatesOnly: true}
+	certificates.onlyCertificate.Store(driftKey{"a", "service", "due"}, true)
 	for _, c := range []struct {
-		repair           Repair
+		repair           *Repair
 		kind, state      string
 		skipped, blocked bool
 	}{
-		{Repair{}, "Topic", `{}`, true, false},
-		{Repair{}, "Topic", `{"unreachable": "no broker"}`, false, false},
-		{Repair{RevertTopics: true}, "Topic", `{}`, false, false},
-		{Repair{RevertTopics: true, KeepTopics: []string{"other"}}, "Topic", `{"name": "t"}`, false, false},
-		{Repair{RevertTopics: true, KeepTopics: []string{"t"}}, "Topic", `{"name": "t"}`, true, false},
-		{Repair{}, "Kafka", `{}`, false, false},
+		{&Repair{}, "Topic", `{}`, true, false},
+		{&Repair{}, "Topic", `{"unreachable": "no broker"}`, false, false},
+		{&Repair{RevertTopics: true}, "Topic", `{}`, false, false},
+		{&Repair{RevertTopics: true, KeepTopics: []string{"other"}}, "Topic", `{"name": "t"}`, false, false},
+		{&Repair{RevertTopics: true, KeepTopics: []string{"t"}}, "Topic", `{"name": "t"}`, true, false},
+		{&Repair{}, "Kafka", `{}`, false, false},
 		{certificates, "Topic", `{"unreachable": "no broker"}`, true, false},
 		{certificates, "Job", `{"drift": {"a": [` + stopped + `]}}`, true, false},
 		{certificates, "Job", `{"login": {"certificate": {"certificate": "X"}}}`, false, false},
@@ -75,7 +76,7 @@ func TestRepair_SkipsResources(t *testing.T) {
 		skipped := c.repair.skips(p.DiffRequest{
 			Urn:   resource.URN("urn:pulumi:prod::weir::weir:index:" + c.kind + "::x"),
 			State: propertiesFromJSON(t, c.state), Inputs: propertiesFromJSON(t, strings.ReplaceAll(c.state, "X", "Y")),
-		}, registered(t, &Env{Options: Options{Repair: &c.repair}}).kinds[update.Kind(c.kind)])
+		}, registered(t, &Env{Options: Options{Repair: c.repair}}).kinds[update.Kind(c.kind)])
 		if skipped != c.skipped || blocked != c.blocked {
 			t.Errorf("%+v: skipped %t, blocked %t", c, skipped, blocked)
 		}

@@ -83,6 +83,13 @@ func TestRaftCertificates_Plan(t *testing.T) {
 	if !slices.ContainsFunc(machine.Drift(want, is), func(d machine.Difference) bool { return strings.Contains(d.Found, "restart due") }) {
 		t.Error("the restart is not reported as drift")
 	}
+	for _, pending := range []bool{false, true} {
+		running.RestartPending = pending
+		is.Services[kafka.ControllerUnit] = running
+		if got := slices.ContainsFunc(machine.Drift(want, is), machine.Difference.OnlyCertificate); got == pending {
+			t.Errorf("another restart is pending: %t: got OnlyCertificate %t, want %t", pending, got, !pending)
+		}
+	}
 }
 
 func TestRaftCertificates_RenewalRestartsInTheSameRun(t *testing.T) {

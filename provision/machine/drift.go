@@ -19,7 +19,12 @@ type Difference struct {
 	// Diff is a unified diff from the expected to the actual content, truncated to diffLimit bytes. It is empty
 	// if there is no text to show.
 	Diff string
+
+	onlyCertificate bool
 }
+
+// OnlyCertificate reports whether the difference is a running service that only has to load a certificate.
+func (d Difference) OnlyCertificate() bool { return d.onlyCertificate }
 
 // diffLimit is the maximum size of one file's diff in bytes. About a hundred lines are enough for a reader, and
 // the diff is stored in the Pulumi state.

@@ -195,11 +195,11 @@ func FuzzParseObserved(f *testing.F) {
 		plan := Diff("weir-1", s, o)
 		for _, d := range Drift(s, o) {
 			if !utf8.ValidString(d.Target+d.Found+d.Expected+d.Diff) || strings.ContainsFunc(d.Target+d.Found, isControl) {
-				t.Errorf("%+q cannot be shown", d)
+				t.Errorf("%#v cannot be shown", d)
 			}
 		}
 		if drifts := len(Drift(s, o)) > 0; drifts == plan.Empty() {
-			t.Errorf("drift %q, plan %q", Drift(s, o), lines(plan))
+			t.Errorf("drift %+v, plan %q", Drift(s, o), lines(plan))
 		}
 		for _, p := range o.Unmanaged {
 			if !directlyIn("/etc/weir/kafka", p) {

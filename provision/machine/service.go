@@ -516,15 +516,16 @@ func (d *drift) service(v Service) {
 	}
 	if found := is.Words(v); found != v.Words() {
 		d.add("service", v.Unit, found, v.Words())
+		d.all[len(d.all)-1].onlyCertificate = is.needsOnlyCertificate(v)
 	}
 }
 
-// restartDue precedes the reason for a restart that loads a certificate.
-const restartDue = "restart due: "
-
-// OnlyCertificate reports whether the difference is a running service that only has to load a certificate.
-func (d Difference) OnlyCertificate() bool {
-	return d.Kind == "service" && strings.HasPrefix(d.Found, d.Expected+", "+restartDue)
+// needsOnlyCertificate reports whether a service is enabled and running as desired, but has to restart to load a
+// certificate.
+func (s ObservedService) needsOnlyCertificate(want Service) bool {
+	otherRestart := s.RestartPending || len(s.Outdated) > 0
+	asDesired := !want.Stopped && s.Enabled && s.Load != "masked" && s.Running() && len(s.MissingFiles) == 0
+	return asDesired && !otherRestart && s.restartReason(nil) != ""
 }
 
 // Words describes the desired state of the unit.
@@ -569,7 +570,7 @@ func (s ObservedService) Words(want Service) string {
 		words = append(words, "restart pending")
 	}
 	if reason := s.restartReason(nil); reason != "" {
-		words = append(words, restartDue+reason)
+		words = append(words, "restart due: "+reason)
 	}
 	if s.NeedReload {
 		words = append(words, "unit file changed on disk")

@@ -335,7 +335,7 @@ func testDrift_DetectsAndRepairsManualChanges(t *testing.T) {
 			if !slices.ContainsFunc(listed, func(d provision.Difference) bool {
 				return d.Kind == c.kind && d.Target == c.target && strings.HasPrefix(d.Found, c.found)
 			}) {
-				t.Errorf("want %s %s found %q, listed are %+q", c.kind, c.target, c.found, listed)
+				t.Errorf("want %s %s found %q, listed are %#v", c.kind, c.target, c.found, listed)
 			}
 			if strings.Contains(c.script, "systemctl restart") {
 				before = p.pid(t, unit)

@@ -86,6 +86,12 @@ func TestRepair_CertificatesOnlyStartsNothing(t *testing.T) {
 	}
 }
 
+func TestRepair_CertificatesOnlyRestartsNodeThatIsDue(t *testing.T) {
+	const repair = " ops_repair_--certificates_--no-verify_--yes "
+	mustPlay(t, "secured:1 changed-trust:m1"+repair+"succeeds makes=m1:_restart avoids=m[23]:_restart")
+	mustPlay(t, "secured:1 changed-trust:m1 stop:m2 wait"+repair+"prints=needs_another_repair avoids=restart")
+}
+
 func TestRepair_RefusesUnfinishedUpdate(t *testing.T) {
 	for _, actions := range []string{"plain:1 heap up@4", "plain:1 heap up@4 revert", "plain:1 heap up@4:m2", "zookeeper:1 migrate up drop-zookeeper finalize@32"} {
 		s := mustPlay(t, actions+" ops-repair")

@@ -10,6 +10,7 @@ package lifecycle
 
 import (
 	"weir/provision/fleet"
+	"weir/provision/machine"
 	"weir/provision/release"
 )
 
@@ -29,6 +30,8 @@ type Env struct {
 	Abandoned []string
 	// ContainerPlan returns this preview's plan for the container with an address.
 	ContainerPlan func(address string) ContainerPlan
+	// OnDrift, if set, receives the differences that a refresh finds on a machine. It is called concurrently.
+	OnDrift func(machineName string, differences []machine.Difference)
 }
 
 // ContainerPlan is the action that a preview plans for a container. The zero value means no change.

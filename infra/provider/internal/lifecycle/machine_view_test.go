@@ -243,7 +243,7 @@ func TestShowObserved_DiffersOnlyInDriftedField(t *testing.T) {
 				t.Errorf("shown to differ at %q, put right by %v", slices.Sorted(maps.Keys(got)), steps)
 			}
 			if drift := machine.Drift(state, observed); (len(drift) > 0) != (len(got) > 0) {
-				t.Errorf("shown to differ at %q, listed as %q", slices.Sorted(maps.Keys(got)), drift)
+				t.Errorf("shown to differ at %q, listed as %+v", slices.Sorted(maps.Keys(got)), drift)
 			}
 		})
 	}

@@ -40,7 +40,11 @@ func (e *Env) read(ctx context.Context, c Component, earlier ...Component) (seen
 		observation := observations[name]
 		if observation.Err == nil {
 			now[name] = showObserved(ts[name].State, observation.Observed)
-			seen.AddDrift(name, fleet.ManualDrift(name, candidates, observationsByState))
+			differences := fleet.ManualDrift(name, candidates, observationsByState)
+			seen.AddDrift(name, differences)
+			if e.OnDrift != nil {
+				e.OnDrift(name, differences)
+			}
 			continue
 		}
 		if ctx.Err() != nil {

@@ -49,6 +49,8 @@ const (
 	BadKeyStore      Defect = "bad-key-store"
 	// OldJava is a JAVA_HOME that is too old for any service. It also appears only in the results of the checks.
 	OldJava Defect = "old-java"
+	// ChangedTrust is a trust store that the Raft client of the machine's broker has not loaded, until it restarts.
+	ChangedTrust Defect = "changed-trust"
 	// EmptyQuorumState truncates that file of the metadata log.
 	EmptyQuorumState Defect = "empty-quorum-state"
 )
@@ -57,7 +59,7 @@ const (
 var Defects = []Defect{
 	CrashLoop, SmallHeap, StrayFiles, CorruptLog, HungShutdown, LateElection, NoHeartbeat, DeletedSegment, EmptyQuorumState,
 	DeletedDirectory, RenamedReplica, WrongOwner, FailingScan, HiddenDamage, ForeignDirectory, MissingProgram, BadKeyStore,
-	OldJava, MovedReplicas, ReadOnlyReplicas,
+	OldJava, MovedReplicas, ReadOnlyReplicas, ChangedTrust,
 }
 
 // Locked is violated by a change to a machine whose lock has been lost.

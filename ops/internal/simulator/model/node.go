@@ -146,6 +146,9 @@ func newNode(m *machine, unit string, incarnation int, release, properties strin
 	n := &node{config: parseConfig(properties), machine: m, unit: unit, incarnation: incarnation, version: versionOf(release), started: now}
 	n.stores = n.loadStores()
 	n.raftStores = n.stores
+	if m.defect == ChangedTrust {
+		m.defect = ""
+	}
 	return n
 }
 

@@ -34,6 +34,10 @@ func (s script) observe() {
 	s.observeFiles()
 	s.observeUnits()
 	s.observeServers()
+	if m.defect == ChangedTrust {
+		s.row("@check 0 " + kafka.Unit)
+		s.row(kafka.Unit, now.Unix(), 0, 0, 0, 1, "", "", "", 0)
+	}
 	s.row("@mounts")
 	s.printMounts()
 	s.row("@end")
