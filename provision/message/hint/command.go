@@ -43,6 +43,14 @@ func (c Command) Words() []string {
 	return strings.Split(strings.TrimSuffix(string(c), topicsComment+c.Topics()), " ")
 }
 
+// Instruction returns a next step as a sentence. A step that begins with a marked command gets the verb "run".
+func Instruction(step string) string {
+	if strings.HasPrefix(step, "`") {
+		return "run " + step
+	}
+	return step
+}
+
 // Target is the cluster that the commands in a message should act on.
 type Target struct {
 	Stack string

@@ -10,6 +10,14 @@ import (
 	"weir/provision/message/hint"
 )
 
+func TestInstruction_AddsVerbOnlyToCommand(t *testing.T) {
+	for step, want := range map[string]string{"`ops up`": "run `ops up`", "retry `ops up`": "retry `ops up`", "": ""} {
+		if got := hint.Instruction(step); got != want {
+			t.Errorf("%q: got %q, want %q", step, got, want)
+		}
+	}
+}
+
 func TestWrap_KeepsCause(t *testing.T) {
 	err := fmt.Errorf("broker 2: %w", hint.Wrap(io.EOF, "check %s", "kafka-2"))
 	if !errors.Is(err, io.EOF) || !slices.Equal(hint.All(err), []string{"check kafka-2"}) {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"weir/ops/internal/inspect/verify/report"
+	"weir/provision/message/hint"
 )
 
 // Causes records the findings of the health checks that must be fixed before any service is started: broken connections,
@@ -123,8 +124,6 @@ func fixOf(f report.Finding) string {
 		return "if the machines are busy, retry with `ops doctor --slow 3`; otherwise, look for errors with `ops logs`"
 	case f.Next == report.Doctor:
 		return "look for errors with `ops logs`"
-	case strings.HasPrefix(f.Next, "`"):
-		return "run " + f.Next
 	}
-	return f.Next
+	return hint.Instruction(f.Next)
 }

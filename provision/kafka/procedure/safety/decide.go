@@ -92,10 +92,8 @@ func (d Decision) Err() error {
 	}
 	o := d.Objections[0]
 	err := o.Cause
-	if remedy := d.facts.remedy(o, d.intent); strings.HasPrefix(remedy, "`") {
-		err = hint.Wrap(err, "run %s", remedy)
-	} else if remedy != "" {
-		err = hint.Wrap(err, "%s", remedy)
+	if remedy := d.facts.remedy(o, d.intent); remedy != "" {
+		err = hint.Wrap(err, "%s", hint.Instruction(remedy))
 	}
 	return backoff.Permanent(unsafeError{err})
 }
