@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"maps"
 	"net"
@@ -173,15 +174,27 @@ func (a Access) AddVoter(ctx context.Context, address string, v Voter, otherPort
 			request.Listeners = append(request.Listeners, kmsg.AddRaftVoterRequestListener{Name: name, Host: v.Host, Port: otherPorts[name]})
 		}
 	}
-	_, err := Call[*kmsg.AddRaftVoterResponse](ctx, a, address, request)
-	return err
+	return a.changeVoters(ctx, address, request)
 }
 
 // RemoveVoter removes a controller from the quorum.
 func (a Access) RemoveVoter(ctx context.Context, address string, v Voter) error {
 	request := kmsg.NewPtrRemoveRaftVoterRequest()
 	request.ClusterID, request.VoterID, request.VoterDirectoryID = v.cluster(), v.ID, v.Directory
-	_, err := Call[*kmsg.RemoveRaftVoterResponse](ctx, a, address, request)
+	return a.changeVoters(ctx, address, request)
+}
+
+// changeVoters sends a request that only the quorum's leader accepts. A broker keeps forwarding such requests to a
+// former leader, until a DescribeQuorum makes it look for the new one (RequestChannel.shouldReturnNotController, 4.4).
+func (a Access) changeVoters(ctx context.Context, address string, request kmsg.Request) error {
+	_, err := Call[kmsg.Response](ctx, a, address, request)
+	if !errors.Is(err, sarama.ErrNotLeaderForPartition) {
+		return err
+	}
+	if _, err := a.DescribeQuorum(ctx, address); err != nil {
+		return err
+	}
+	_, err = Call[kmsg.Response](ctx, a, address, request)
 	return err
 }
 

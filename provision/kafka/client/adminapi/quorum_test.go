@@ -6,6 +6,7 @@ import (
 	"net"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -76,5 +77,25 @@ func TestAddVoter_SendsEndpoint(t *testing.T) {
 	want := kmsg.AddRaftVoterRequestListener{Name: "CONTROLLER", Host: "10.0.0.3", Port: 9093}
 	if *req.ClusterID != "X" || req.VoterID != 3 || req.VoterDirectoryID != [16]byte{9} || len(req.Listeners) != 1 || req.Listeners[0].Host != want.Host || req.Listeners[0].Port != want.Port {
 		t.Errorf("the broker was asked %+v, want voter 3 at %+v", req, want)
+	}
+}
+
+func TestRemoveVoter_MakesBrokerFindNewLeader(t *testing.T) {
+	var knowsLeader atomic.Bool
+	address := brokertest.Listen(t, func(raw []byte) []byte {
+		request := kmsg.RequestForKey(int16(binary.BigEndian.Uint16(raw)))
+		request.SetVersion(int16(binary.BigEndian.Uint16(raw[2:])))
+		var response kmsg.Response = &kmsg.RemoveRaftVoterResponse{}
+		if request.Key() == kmsg.DescribeQuorum.Int16() {
+			knowsLeader.Store(true)
+			response = described(kmsg.DescribeQuorumResponseTopicPartition{LeaderID: 2})
+		} else if !knowsLeader.Load() {
+			response = &kmsg.RemoveRaftVoterResponse{ErrorCode: int16(sarama.ErrNotLeaderForPartition)}
+		}
+		response.SetVersion(request.GetVersion())
+		return response.AppendTo(responseHeader(request))
+	})
+	if err := plain.RemoveVoter(t.Context(), address, Voter{ID: 1}); err != nil {
+		t.Errorf("got %v, want no error", err)
 	}
 }
