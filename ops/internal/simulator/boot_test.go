@@ -59,7 +59,8 @@ func TestBoot_Waits(t *testing.T) {
 		bootAll    = " boot:m1 boot:m2 boot:m3 wait wait wait"
 	)
 	for name, actions := range map[string]string{
-		"short logs start after the wait":       "zookeeper:1" + allShort + bootAll,
+		"short logs start after the wait":       "zookeeper:1" + allShort + " boot:m1 boot:m2 wait wait wait boot:m3 wait",
+		"short logs start once all are waiting": "zookeeper:1" + allShort + " boot:m1 boot:m2 boot:m3",
 		"short voters start after the wait":     "plain:1" + allShort + bootAll,
 		"a lost replica outwaits short voters":  "plain:1" + allShort + " delete-logs:m1" + bootAll + " wait wait",
 		"an early machine keeps its time":       "plain:1 cut-power shorten-logs:m3 boot:m3 wait wait wait wait wait" + bootAll,

@@ -10,6 +10,8 @@ shift 4
 checkpoint=replication-offset-checkpoint
 metadata=__cluster_metadata-0
 has_run=${LOG_DIR:?}/start-check.has-run
+files_changed=75
+quiet_seconds=5
 
 setting() { sed -n "s/^$1=//p" "$config" | tail -n 1; }
 recent() { [ -n "$(find "$1" -mmin "-$2" 2>/dev/null)" ]; }
@@ -22,29 +24,111 @@ status() {
 # unused succeeds if no broker has left a checkpoint or a replica in the directory.
 unused() { [ ! -e "$1/$checkpoint" ] && ! has "$1" -mindepth 1 -maxdepth 1 -name '*-[0-9]*' ! -name "$metadata"; }
 
-# unchanged succeeds if the directory has no committed records, or is as a clean shutdown has left it. The checkpoint keeps the
-# entries of a directory's last replicas after their deletion, whereas the recovery points list exactly the logs that were closed.
-unchanged() {
-  grep -qs ' [0-9]* [1-9][0-9]*$' "$1/$checkpoint" || return 0
-  [ -e "$1/.kafka_cleanshutdown" ] && [ -s "$1/recovery-point-offset-checkpoint" ] || return 1
-  find -L "$1" -mindepth 1 -maxdepth 2 -name "$metadata" -prune -o -name '*.log' \
-    \( -newer "$1/.kafka_cleanshutdown" -printf '/\n' -o -printf '%P\n' \) -o -type d -newer "$1/.kafka_cleanshutdown" -printf '/\n' 2>/dev/null |
-    awk '
-      $0 == "/" { exit 1 }
-      NF == 1 { sub("/.*", ""); present[$0] }
-      NF == 3 && $3 > 0 && !(($1 "-" $2) in present) { exit 1 }' - "$1/recovery-point-offset-checkpoint"
+# unreadable succeeds if a directory may exist, but cannot be listed. Kafka takes such a directory offline.
+unreadable() { case $(ls -A "$1/." 2>&1 >/dev/null) in '' | *'No such file'*) return 1 ;; esac; }
+
+# just_scanned succeeds if this start belongs to a restart by weir, which scans the running broker first. Any other
+# clean shutdown proves nothing, because Kafka does not notice that a segment was damaged while it was open.
+just_scanned() { started_by_weir && has "$1/.kafka_cleanshutdown" -newer "$started"; }
+
+# started_by_weir succeeds if no check has run since weir started the unit.
+started_by_weir() { recent "$started" 2 && ! has "$has_run" -newer "$started"; }
+
+# inspect sets fault to the reason why the node cannot start, empty if a log directory has lost its data, and
+# compare if records can be missing.
+inspect() {
+  fault= empty=false compare=false
+  for dir in $dirs; do
+    if unreadable "$dir"; then continue; fi
+    if [ -n "$roles" ] && [ ! -e "$dir/meta.properties" ] && unused "$dir"; then
+      fault="the log directory $dir is not formatted"
+    fi
+    if [ "$roles" = controller ]; then continue; fi
+    if unused "$dir"; then
+      empty=true
+    elif grep -qs ' [0-9]* [1-9][0-9]*$' "$dir/$checkpoint" && ! just_scanned "$dir"; then
+      compare=true
+    fi
+  done
+  case $roles in *controller*)
+    if unreadable "$metadata_dir"; then
+      fault=${fault:-"the voter cannot read its metadata log in $metadata_dir"}
+    elif ! has "$metadata_dir/$metadata" -name '*.log'; then
+      fault=${fault:-"the voter has lost its metadata log in $metadata_dir"}
+    fi ;;
+  esac
 }
 
-# check_logs returns once the broker may start. The server's own options may load agents that open ports, so only its properties are used.
+# admit_new_node ignores missing data if weir has started the node, because weir has asked the cluster first. That
+# also covers systemd's first retries: has_run is not empty until the node has data.
+admit_new_node() {
+  if ! $empty && [ -z "$fault" ]; then
+    true >"$has_run"
+  elif started_by_weir || { recent "$started" 2 && [ -s "$has_run" ]; }; then
+    echo 'without data' >"$has_run"
+    empty=false fault=
+  fi
+}
+
+# await_repair returns once the fault has changed, and fails if root has ended the wait.
+await_repair() {
+  awaited=$fault
+  while [ "$fault" = "$awaited" ]; do
+    if recent "$override" 1; then return 1; fi
+    sleep 2
+    inspect
+  done
+}
+
+# await_quiet returns once no log has changed for a few seconds, because a copy may be in progress.
+# Root can end this wait too.
+await_quiet() {
+  before=
+  after=$(listing)
+  until [ "$before" = "$after" ] || recent "$override" 1; do
+    sleep "$quiet_seconds"
+    before=$after
+    after=$(listing)
+  done
+}
+
+# shellcheck disable=SC2086 # a list of directories
+listing() { find -H $dirs "$metadata_dir" -mindepth 2 -maxdepth 2 -printf '%p %s %C@\n' 2>/dev/null | cksum; }
+
+# check_logs returns once the broker may start, and fails if its files have changed in the meantime. The server's
+# own options may load agents that open ports, so only its properties are used.
 check_logs() {
   properties=
   for option in ${KAFKA_OPTS:-}; do case $option in -Dcom.sun.management.*) ;; -D*) properties="$properties $option" ;; esac; done
   # shellcheck disable=SC2086 # a list of options
-  if { errors=$("${JAVA_HOME:+$JAVA_HOME/bin/}java" -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData $properties \
-    -cp "${CLASSPATH:+$CLASSPATH:}$release/libs/*" "${0%/*}/StartCheck.java" "config=$config" "override=$override" "state=$LOG_DIR" "$@" 2>&1 >&3); } 3>&1; then
-    result=
-  else
-    result="start check failed: exit code $?: $(printf '%s\n' "$errors" | grep -vE '^(log4j|SLF4J|Note|NOTE|WARNING|Picked up)' | head -n 1 | cut -c 1-200)"
+  { errors=$("${JAVA_HOME:+$JAVA_HOME/bin/}java" -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData $properties \
+    -cp "${CLASSPATH:+$CLASSPATH:}$release/libs/*" "${0%/*}/StartCheck.java" "config=$config" "override=$override" "state=$LOG_DIR" "$@" 2>&1 >&3); } 3>&1
+  code=$?
+  case $code in
+  0) ;;
+  "$files_changed") return 1 ;;
+  *) result="start check failed: exit code $code: $(printf '%s\n' "$errors" | grep -vE '^(log4j|SLF4J|Note|NOTE|WARNING|Picked up)' | head -n 1 | cut -c 1-200)" ;;
+  esac
+}
+
+# check returns once the node may start, and fails if it must be inspected again.
+check() {
+  result=
+  inspect
+  admit_new_node
+  rm -f "$LOG_DIR/start-check.waiting"
+  if [ -e "$metadata_dir/weir-quorum-recovery" ]; then
+    return 0 # a quorum recovery elects the leaders itself, and needs every survivor for that
+  elif [ -n "$fault" ]; then
+    status "waiting: $fault; run ops repair"
+    if $empty || $compare; then check_logs "$@" "empty=$empty" cannotStart=true || return; fi
+    if await_repair; then return 1; fi
+  elif $empty; then
+    status 'waiting: a log directory is empty'
+    check_logs "$@" empty=true
+  elif $compare; then
+    status 'checking the logs before the broker starts'
+    check_logs "$@"
   fi
 }
 
@@ -52,37 +136,8 @@ roles=$(setting 'process\.roles')
 dirs=$(setting 'log\.dirs' | tr , ' ')
 metadata_dir=$(setting 'metadata\.log\.dir')
 metadata_dir=${metadata_dir:-${dirs%% *}}
-empty=false scan=false fault= result=
-for dir in $dirs; do
-  if [ -n "$roles" ] && [ ! -e "$dir/meta.properties" ] && [ -r "$dir" ] && unused "$dir"; then fault="the log directory $dir is not formatted"; fi
-  if [ "$roles" = controller ]; then continue; fi
-  if unused "$dir"; then empty=true; elif ! unchanged "$dir"; then scan=true; fi
+until check "$@"; do
+  echo 'the files have changed, and are checked again'
+  await_quiet
 done
-case $roles in *controller*)
-  has "$metadata_dir/$metadata" -name '*.log' || fault=${fault:-"the voter has lost its metadata log in $metadata_dir"} ;;
-esac
-
-# weir has asked the cluster before it starts a node without data. That also covers systemd's first retries, until the node has data.
-if ! $empty && [ -z "$fault" ]; then
-  touch "$has_run"
-elif recent "$started" 2 && ! has "$has_run" -newer "$started"; then
-  empty=false fault=
-fi
-rm -f "$LOG_DIR/start-check.waiting"
-# A quorum recovery elects the leaders itself, and needs every survivor for that.
-if [ -e "$metadata_dir/weir-quorum-recovery" ]; then exit 0; fi
-
-if [ -n "$fault" ]; then
-  status "waiting: $fault; run ops repair"
-  if $empty || $scan; then check_logs "$@" "empty=$empty" cannotStart=true; fi
-  until recent "$override" 1; do sleep 2; done
-elif $empty; then
-  status 'waiting: a log directory is empty'
-  check_logs "$@" empty=true
-elif $scan; then
-  status 'checking the logs before the broker starts'
-  check_logs "$@"
-else
-  exit 0
-fi
 status "$result"

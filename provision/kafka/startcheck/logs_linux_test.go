@@ -73,6 +73,11 @@ func findsEndOfEachLog(t *testing.T, version string) {
 		"recreated":     {segments{0: ""}, ignored},
 		"deleted":       {nil, ignored},
 		"moved":         {segments{0: full}, ignored},
+		"hole":          {segments{0: batches(0, 10), 10: "", 20: batches(20, 30)}, 10},
+		"hole.no_file":  {segments{0: batches(0, 10), 20: batches(20, 30)}, 10},
+		"hole.in_file":  {segments{0: batches(0, 10), 25: batches(25, 35)}, 10},
+		"compacted":     {segments{0: batches(0, 10), 20: batches(20, 30)}, 30},
+		"just_cleaned":  {segments{0: batches(0, 10), 20: batches(20, 30)}, 30},
 	}
 	m, checkpoint := newTestMachine(t).withRelease(t, version), fmt.Sprintf("0\n%d\n", len(cases))
 	for topic, c := range cases {
@@ -83,6 +88,8 @@ func findsEndOfEachLog(t *testing.T, version string) {
 		}
 	}
 	m.write(t, "a/replication-offset-checkpoint", checkpoint)
+	m.write(t, "a/cleaner-offset-checkpoint", "0\n2\ncompacted 0 20\nhole 0 10\n")
+	m.write(t, fmt.Sprintf("a/just_cleaned-0/%020d.log.deleted", 0), "")
 	out := m.shell(t, `cd a; touch -d '-1 minute' replication-offset-checkpoint; touch recreated-0/partition.metadata; rm -r deleted-0; mv moved-0 ../b
 sed '/^deleted/d; s/ 30/ 0/' replication-offset-checkpoint >recovery-point-offset-checkpoint; cd ..; touch -d '1 hour' override; `+runCheck)
 	if strings.Contains(out, failedPrefix) {
@@ -94,8 +101,10 @@ sed '/^deleted/d; s/ 30/ 0/' replication-offset-checkpoint >recovery-point-offse
 	}
 	for topic, c := range cases {
 		end := int64(ignored)
-		if i := slices.IndexFunc(recorded, func(r Checkpoint) bool { return r.Topic == topic && r.Committed == 30 && r.Epoch == 4 }); i >= 0 {
-			end = recorded[i].End
+		for _, r := range recorded { // the line of a hole comes last
+			if r.Topic == topic && r.Epoch == 4 && (r.Committed == 30 || r.Lost) {
+				end = r.End
+			}
 		}
 		if waits := strings.Contains(out, "replica "+topic+"-0 "); end != c.end || waits != (c.end != ignored && c.end < 30) {
 			t.Errorf("%s: got the end offset %d and a wait of %t, want %d", topic, end, waits, c.end)
@@ -132,7 +141,7 @@ func BenchmarkCheck(b *testing.B) {
 	run := func(name string, lines int) {
 		b.Run(name, func(b *testing.B) {
 			for b.Loop() {
-				if out := m.shell(b, "touch override; "+runCheck); strings.Count(out, "\n") != lines {
+				if out := m.shell(b, "touch override; rm -f state/*.has-run; "+runCheck); strings.Count(out, "\n") != lines {
 					b.Fatalf("got %.300q, want %d lines", out, lines)
 				}
 			}
@@ -140,5 +149,6 @@ func BenchmarkCheck(b *testing.B) {
 	}
 	run("crash", 1)
 	m.write(b, "a/.kafka_cleanshutdown", "")
-	run("clean", 0)
+	m.shell(b, "touch -d '-1 second' started")
+	run("restart", 0)
 }

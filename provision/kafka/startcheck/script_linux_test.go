@@ -51,32 +51,37 @@ printf '0\n1\nt 0 5\n' | tee a/replication-offset-checkpoint >a/recovery-point-o
 touch b/replication-offset-checkpoint a/.kafka_cleanshutdown a/meta.properties b/meta.properties
 find a b -exec touch -d '-1 hour' {} +
 `
-		voter = "echo process.roles=broker,controller >>server.properties; "
-		scans = "checking the logs before the broker starts\njava wait=0\n"
-		empty = "waiting: a log directory is empty\njava wait=0 empty=true\n"
+		voter       = "echo process.roles=broker,controller >>server.properties; "
+		restart     = "touch -d '-1 second' started; touch a/.kafka_cleanshutdown; "
+		scans       = "checking the logs before the broker starts\njava wait=0\n"
+		empty       = "waiting: a log directory is empty\njava wait=0 empty=true\n"
+		broker      = "echo process.roles=broker >>server.properties; "
+		handsOver   = "java wait=0 empty=false cannotStart=true\n"
+		unformatted = "waiting: the log directory b is not formatted; run ops repair\n" +
+			"java wait=0 empty=true cannotStart=true\n"
 		blank = "waiting: the voter has lost its metadata log in a; run ops repair\n"
 	)
 	for _, c := range []struct{ name, change, want string }{
-		{"clean shutdown", "", ""},
-		{"metadata written after the shutdown", voter + "touch a/__cluster_metadata-0/0.log", ""},
-		{"last topic deleted", `rm -r a/t-0; printf '0\n0\n' >a/recovery-point-offset-checkpoint`, ""},
-		{"crash without records", "rm a/.kafka_cleanshutdown; sed -i s/5/0/ a/replication-offset-checkpoint", ""},
-		{"deleted checkpoint", "rm a/replication-offset-checkpoint", ""},
+		{"clean shutdown", "", scans},
 		{"crash", "rm a/.kafka_cleanshutdown", scans},
-		{"replica removed", "rm -r a/t-0", scans},
-		{"replica renamed", "mv a/t-0 a/t-0.bak", scans},
-		{"segment removed", "rm a/t-0/0.log", scans},
-		{"segment truncated", "truncate -s 1 a/t-0/0.log", scans},
-		{"replica removed, started by weir", "rm -r a/t-0; touch started", scans},
+		{"no records", "sed -i s/5/0/ a/replication-offset-checkpoint", ""},
+		{"deleted checkpoint", "rm a/replication-offset-checkpoint", ""},
+		{"restarted by weir", restart, ""},
+		{"killed during weir's restart", restart + "rm a/.kafka_cleanshutdown", scans},
+		{"stopped earlier, started by weir", "touch started", scans},
+		{"restarted again after weir's restart", restart + runCheck, scans},
+		{"restarted after weir's first start", restart + "mv b/* .; " + runCheck + "; mv rep* b", scans},
 		{"one empty disk", "rm b/*", empty},
-		{"new disk, started by weir", "rm b/*; touch started", ""},
+		{"new disk, started by weir", "rm b/*; touch started", scans},
 		{"emptied long after weir's start", "rm b/*; touch -d '-3 minutes' started", empty},
-		{"emptied soon after weir's start", "touch -d '-1 second' started; " + runCheck + "; rm b/*", empty},
-		{"unformatted", voter + "rm b/*", "waiting: the log directory b is not formatted; run ops repair\njava wait=0 empty=true cannotStart=true\n"},
-		{"voter without metadata", voter + "rm -r a/__cluster_metadata-0", blank},
+		{"emptied soon after weir's start", restart + runCheck + "; rm b/*", empty},
+		{"unformatted", voter + "rm b/*", unformatted},
+		{"unreadable disk", voter + restart + "rm -r b; ln -s b b", ""},
+		{"absent disk", "rm -r b", empty},
+		{"voter without metadata", voter + "rm -r a/__cluster_metadata-0", blank + handsOver},
 		{"controller without metadata", "echo process.roles=controller >>server.properties; rm -r a/__cluster_metadata-0 a/t-0", blank},
-		{"broker without metadata", "echo process.roles=broker >>server.properties; rm -r a/__cluster_metadata-0", ""},
-		{"new voter, retried by systemd", voter + "rm -r a/__cluster_metadata-0; touch started; " + runCheck, ""},
+		{"broker without metadata", broker + "rm -r a/__cluster_metadata-0", scans},
+		{"new voter, retried by systemd", voter + "rm -r a/*-*; touch -d '-1 second' started; " + runCheck, ""},
 		{"quorum recovery", voter + "rm -r a/t-0; touch a/weir-quorum-recovery", ""},
 		{"Java fails", "rm -r a/t-0; echo 'echo no compiler >&2; exit 3' >>bin/java", scans + failedPrefix + "exit code 3: no compiler\n"},
 	} {
@@ -84,6 +89,38 @@ find a b -exec touch -d '-1 hour' {} +
 			m := newTestMachine(t)
 			m.write(t, "bin/java", "#!/bin/sh\nall=$*\necho \"java ${all#*state=state }\"\n")
 			if got := m.shell(t, cleanShutdown+c.change+"\n"+runCheck); got != c.want {
+				t.Errorf("got %q, want %q", got, c.want)
+			}
+		})
+	}
+}
+
+// The fake sleep stands for the time in which a disk is mounted, or in which a copy makes progress.
+func TestScript_InspectsDisksAgainWhileWaiting(t *testing.T) {
+	const (
+		files = `rm override; mkdir -p a/__cluster_metadata-0 a/t-0; touch a/__cluster_metadata-0/0.log a/meta.properties
+echo 't 0 5' >a/replication-offset-checkpoint; mv a disk; mkdir a; echo log.dirs=a >>server.properties
+`
+		again = "the files have changed, and are checked again\n"
+		scans = "checking the logs before the broker starts\njava\n"
+	)
+	for _, c := range []struct{ name, roles, java, sleep, want string }{{
+		name: "KRaft", roles: "broker,controller", sleep: "[ ! -d disk ] || mv -T disk a",
+		want: "waiting: the log directory a is not formatted; run ops repair\njava\n" + again + scans,
+	}, {
+		name: "dedicated controller", roles: "controller", sleep: "[ ! -d disk ] || mv -T disk a",
+		want: "waiting: the log directory a is not formatted; run ops repair\n" + again,
+	}, {
+		name: "ZooKeeper, with a slow copy", java: "[ ! -d disk ] || { mv -T disk a; exit 75; }",
+		sleep: "[ -e a/t-0/0.log ] || { touch a/t-0/0.log; exit; }; echo quiet",
+		want:  "waiting: a log directory is empty\njava\n" + again + "quiet\n" + scans,
+	}} {
+		t.Run(c.name, func(t *testing.T) {
+			m := newTestMachine(t)
+			m.write(t, "bin/java", "#!/bin/sh\necho java\n"+c.java+"\n")
+			m.write(t, "bin/sleep", "#!/bin/sh\n"+c.sleep+"\n")
+			got := m.shell(t, files+"echo process.roles="+c.roles+" >>server.properties\n"+runCheck)
+			if got != c.want {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
 		})

@@ -13,6 +13,9 @@
 // A delay is therefore enough only with ZooKeeper. The check waits until the broker is neither in the ISR nor the last known leader
 // of its incomplete replicas, and elects the best other replica of a partition that waits for it.
 //
+// The Java part has one class for each decision. Replica defines a complete log, Comparison decides on an election, and
+// Wait maps the other nodes' Situation to a deadline. testdata/Rules.java tests them without a cluster.
+//
 // The check is the first part of the unit's main process. As ExecStartPre, it would block the boot and systemctl start, and be subject to the
 // start timeout. check.sh decides without a JVM whether anything can be missing. The Java part uses the release's own clients, which
 // support every kind of listener.

@@ -152,6 +152,9 @@ func (s *state) waitIsOver(n *node, c *startCheck, lostReplicas bool) bool {
 			up++
 		}
 	}
+	if available && !lostReplicas && s.isFirstWaiter(n) {
+		return true
+	}
 	limit, needed := startWait, n.controller && !available && 2*up > len(n.bootstrap)
 	if lostReplicas {
 		limit *= 2
@@ -162,6 +165,36 @@ func (s *state) waitIsOver(n *node, c *startCheck, lostReplicas bool) bool {
 	}
 	c.since, s.changed = cmp.Or(c.since, s.now), s.now
 	return s.now.Sub(c.since) > limit
+}
+
+// isFirstWaiter reports whether all brokers of a ZooKeeper cluster wait with short logs, and this one is missing the
+// fewest records.
+func (s *state) isFirstWaiter(n *node) bool {
+	if !n.inZooKeeperMode() {
+		return false
+	}
+	for _, m := range s.machines {
+		u := m.units[kafka.Unit]
+		if u == nil || u.node == n {
+			continue
+		}
+		if u.node == nil || !u.check.waiting {
+			return false
+		}
+		_, lostReplicas := s.blockingReplicas(u.node)
+		order := cmp.Or(cmp.Compare(u.node.missingRecords(), n.missingRecords()), cmp.Compare(u.node.id, n.id))
+		if lostReplicas || order < 0 {
+			return false
+		}
+	}
+	return true
+}
+
+func (n *node) missingRecords() (total int64) {
+	for partition, committed := range n.disk().committed {
+		total += max(0, committed-n.disk().logs[partition])
+	}
+	return total
 }
 
 func (s script) readWait() {

@@ -1,7 +1,6 @@
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -24,7 +23,7 @@ import org.apache.kafka.common.config.ConfigResource;
 final class Election {
   private final Options options;
   private final Admin admin;
-  private final Map<TopicPartition, Map<Integer, PeerLogs.Copy>> copies = new HashMap<>();
+  private final Map<TopicPartition, Map<Integer, Copy>> copies = new HashMap<>();
   private final Map<String, Integer> minIsr = new HashMap<>();
 
   private Election(Options options, Admin admin) {
@@ -32,7 +31,7 @@ final class Election {
     this.admin = admin;
   }
 
-  /** With lastChance, the broker is about to start, so a better copy is elected even if some replicas are down. */
+  /** With lastChance, the broker is about to start, so a complete copy is elected even if some replicas are down. */
   static void run(Options options, List<Replica> blocking, boolean lastChance) throws InterruptedException {
     blocking.forEach(r -> r.isBestCopy = r.hasNoCompleteCopy = false);
     List<Replica> offline = blocking.stream().filter(r -> r.state.offline && r.state.isr.size() <= 1).collect(Collectors.toList());
@@ -61,21 +60,20 @@ final class Election {
     }
   }
 
-  /** Returns the broker that should lead, preferring the first one in the assignment among equals. */
+  /** Returns the broker that should lead instead of this one, if the comparison justifies an election. */
   private Optional<Integer> choose(Replica own, boolean lastChance) throws ExecutionException, InterruptedException {
-    Map<Integer, PeerLogs.Copy> others = copies.get(own.partition);
+    Map<Integer, Copy> others = copies.get(own.partition);
     if (others == null) {
       return Optional.empty();
     }
-    int broker = Collections.max(others.keySet(), Comparator.<Integer, PeerLogs.Copy>comparing(others::get).thenComparing(id -> -own.state.replicas.indexOf(id)));
-    boolean compared = others.size() == own.state.replicas.size() - 1;
-    boolean better = own.missing || others.get(broker).compareTo(new PeerLogs.Copy(own.endEpoch, own.end)) > 0;
-    // The high watermark does not advance below the minimum ISR, so with two or more, another replica has every committed record.
-    boolean complete = better && (own.committed == Replica.UNKNOWN ? minIsr(own.partition.topic()) > 1 : others.get(broker).end >= own.committed);
-    own.isBestCopy = compared && !better;
-    own.hasNoCompleteCopy = compared && !complete;
-    boolean reducesLoss = better && !own.missing && !options.waitsForever() && (compared || lastChance);
-    return compared && complete || reducesLoss ? Optional.of(broker) : Optional.empty();
+    Comparison comparison = new Comparison(options.brokerId(), own, others);
+    // The minimum ISR takes a request for each topic, and matters only if the high watermark was lost.
+    int minIsr = own.committed == Replica.UNKNOWN ? minIsr(own.partition.topic()) : 1;
+    if (comparison.coversAllReplicas()) {
+      own.isBestCopy = !comparison.hasBetterCopy();
+      own.hasNoCompleteCopy = !comparison.hasCompleteCopy(minIsr);
+    }
+    return comparison.leader(minIsr, lastChance, !options.waitsForever());
   }
 
   /** Kafka elects the first live replica, so another choice is moved to the front of the assignment during the election. */
@@ -101,7 +99,7 @@ final class Election {
       Map<TopicPartition, Optional<Throwable>> results = chosen.isEmpty() ? Map.of() : admin.electLeaders(ElectionType.UNCLEAN, chosen).partitions().get();
       for (Replica own : offline) {
         if (Optional.empty().equals(results.get(own.partition))) {
-          own.certainLoss = false;
+          own.outlook = Replica.Outlook.FOLLOWS;
           System.out.println("elected the best other replica of " + own.partition + " among " + copies.get(own.partition));
         }
       }

@@ -1,3 +1,4 @@
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,14 +17,20 @@ final class LogDirs {
   private static final Pattern ENTRY = Pattern.compile("[\\w.-]+ \\d{1,9} \\d{1,18}");
   /** The replicas of a log directory share this many bytes for checksums. Kafka's own recovery reads all active segments afterwards. */
   private static final long VALIDATED_BYTES = 1 << 30;
+  private static final String CHECKPOINT = "replication-offset-checkpoint";
 
   private final List<Path> dirs;
   private final Map<TopicPartition, Replica> replicas = new TreeMap<>(Comparator.comparing(TopicPartition::topic).thenComparing(TopicPartition::partition));
   /** The time of the latest checkpoint in Unix milliseconds, or 0. */
   long lastUsed;
+  private final boolean allReadable;
+  /** The modification times of the files, from before they were read. */
+  private final Map<File, Long> listing;
 
   LogDirs(List<Path> dirs) {
     this.dirs = dirs;
+    listing = list();
+    allReadable = dirs.stream().allMatch(LogDirs::isReadable);
     dirs.forEach(this::scan);
   }
 
@@ -36,12 +43,15 @@ final class LogDirs {
   }
 
   long missingRecords() {
-    return all().stream().mapToLong(r -> Math.max(0, r.committed - r.end)).sum();
+    return all().stream().mapToLong(Replica::missingRecords).sum();
   }
 
-  /** Adds an assigned partition that may have been in an empty directory. */
+  /**
+   * Adds an assigned partition that may have been in an empty directory. It may also be in an unreadable one.
+   * Kafka then keeps the replica offline, instead of creating an empty log (LogManager.getOrCreateLog).
+   */
   void expect(TopicPartition partition) {
-    if (!replicas.containsKey(partition) && !exists(partition)) {
+    if (allReadable && !replicas.containsKey(partition) && !exists(partition)) {
       replicas.put(partition, new Replica(partition, Replica.UNKNOWN));
     }
   }
@@ -51,11 +61,53 @@ final class LogDirs {
     dirs.forEach(dir -> dir.resolve(".kafka_cleanshutdown").toFile().delete());
   }
 
+  /** Reports whether any file has changed since the logs were read, for example because a disk was mounted late. */
+  boolean haveChanged() {
+    return !listing.equals(list());
+  }
+
+  /** Makes the replicas with holes fetch the missing records, if another broker leads them. */
+  void truncateFollowersAtHoles() {
+    for (Replica replica : all()) {
+      if (replica.holes.isEmpty() || replica.outlook != Replica.Outlook.FOLLOWS) {
+        continue;
+      }
+      try {
+        replica.truncateAtHole();
+        System.out.println("replica " + replica.partition + " is fetched again from offset " + replica.end);
+      } catch (IOException e) {
+        System.out.println("cannot truncate " + replica.partition + ": " + e);
+      }
+    }
+  }
+
+  /** Omits the other files at the top of a log directory, which a monitoring agent may rewrite at any time. */
+  private Map<File, Long> list() {
+    Map<File, Long> times = new HashMap<>();
+    for (Path dir : dirs) {
+      times.put(dir.resolve(CHECKPOINT).toFile(), modified(dir.resolve(CHECKPOINT)));
+      for (File log : entries(dir.toFile())) {
+        entries(log).forEach(file -> times.put(file, file.lastModified()));
+      }
+    }
+    return times;
+  }
+
+  private static List<File> entries(File dir) {
+    File[] entries = dir.listFiles();
+    return entries == null ? List.of() : List.of(entries);
+  }
+
+  private static boolean isReadable(Path dir) {
+    return Files.notExists(dir) || new File(dir.toFile(), ".").list() != null;
+  }
+
   private void scan(Path dir) {
-    Path checkpoint = dir.resolve("replication-offset-checkpoint");
+    Path checkpoint = dir.resolve(CHECKPOINT);
     Path recovery = dir.resolve("recovery-point-offset-checkpoint");
     Map<TopicPartition, Long> watermarks = offsets(checkpoint);
     Map<TopicPartition, Long> recoveryPoints = offsets(recovery);
+    Map<TopicPartition, Long> cleaned = offsets(dir.resolve("cleaner-offset-checkpoint"));
     long written = modified(checkpoint);
     lastUsed = Math.max(lastUsed, written);
     // Kafka rewrites the recovery points as soon as it deletes a replica (LogManager.asyncDelete), but not the high watermarks.
@@ -69,7 +121,8 @@ final class LogDirs {
       }
       try {
         Replica replica = new Replica(partition, committed);
-        replica.read(log, recoveryPoints.getOrDefault(partition, 0L), VALIDATED_BYTES / watermarks.size());
+        long recoveryPoint = recoveryPoints.getOrDefault(partition, 0L);
+        replica.read(log, recoveryPoint, cleaned.getOrDefault(partition, 0L), VALIDATED_BYTES / watermarks.size());
         replicas.put(partition, replica);
       } catch (IOException e) { // Kafka takes such a directory offline, so its replicas cannot lead
         System.out.println("cannot read " + log + ": " + e);

@@ -27,30 +27,10 @@ import org.apache.kafka.common.utils.Timer;
 
 /** Reads where the logs of another broker end. Kafka's public clients send these requests only to leaders. */
 final class PeerLogs implements AutoCloseable {
-  /** The end of a log. The epoch comes first in a comparison, because a former leader's log can end with uncommitted records. */
-  static final class Copy implements Comparable<Copy> {
-    int epoch;
-    final long end;
-
-    Copy(int epoch, long end) {
-      this.epoch = epoch;
-      this.end = end;
-    }
-
-    @Override
-    public int compareTo(Copy other) {
-      return epoch == other.epoch || Math.min(end, other.end) == 0 ? Long.compare(end, other.end) : Integer.compare(epoch, other.epoch);
-    }
-
-    @Override
-    public String toString() {
-      return "offset " + end + " in epoch " + epoch;
-    }
-  }
-
   private static final int DEBUGGING_REPLICA = -2;
   private static final long LATEST = -1;
   private static final String ID = "0";
+  private static final int MAX_EPOCH = 1 << 30;
 
   private final Metrics metrics = new Metrics();
   private final Selector selector;
@@ -79,44 +59,83 @@ final class PeerLogs implements AutoCloseable {
     ListOffsetsRequestData request = new ListOffsetsRequestData().setReplicaId(DEBUGGING_REPLICA);
     partitions.forEach(p -> request.topics().add(new ListOffsetsRequestData.ListOffsetsTopic().setName(p.topic())
         .setPartitions(List.of(new ListOffsetsRequestData.ListOffsetsPartition().setPartitionIndex(p.partition()).setTimestamp(LATEST)))));
+    Map<TopicPartition, Search> searches = new HashMap<>();
+    ListOffsetsResponseData response = (ListOffsetsResponseData) call(request, 5);
+    for (ListOffsetsResponseData.ListOffsetsTopicResponse topic : response.topics()) {
+      for (ListOffsetsResponseData.ListOffsetsPartitionResponse found : topic.partitions()) {
+        if (found.errorCode() == Errors.NONE.code()) {
+          TopicPartition partition = new TopicPartition(topic.name(), found.partitionIndex());
+          searches.put(partition, new Search(found.offset(), found.leaderEpoch()));
+        }
+      }
+    }
+    Map<TopicPartition, Search> pending = new HashMap<>(searches);
+    for (int round = 0; !pending.isEmpty(); round++) {
+      if (round > Integer.SIZE) {
+        throw new IOException("broker " + broker.id() + " does not report its leader epochs");
+      }
+      narrow(pending);
+      pending.values().removeIf(search -> search.low > search.high);
+    }
     Map<TopicPartition, Copy> all = new HashMap<>();
-    ((ListOffsetsResponseData) call(request, 5)).topics().forEach(topic -> topic.partitions().stream().filter(p -> p.errorCode() == 0)
-        .forEach(p -> all.put(new TopicPartition(topic.name(), p.partitionIndex()), new Copy(p.leaderEpoch(), p.offset()))));
-    findEpochs(all);
+    searches.forEach((partition, search) -> all.put(partition, new Copy(search.epoch, search.end)));
     return all;
   }
 
-  /**
-   * Lowers each epoch from the partition's current one to that of the last record, by binary search. A follower serves no records
-   * above its high watermark, but it reports a diverging epoch if the fetcher's epoch ends before the fetch offset (Partition.readRecords).
-   */
-  private void findEpochs(Map<TopicPartition, Copy> all) throws IOException {
-    Map<TopicPartition, Integer> lowest = new HashMap<>();
-    all.keySet().forEach(p -> lowest.put(p, 0));
-    for (int round = 0; round <= Integer.SIZE; round++) {
-      lowest.entrySet().removeIf(low -> low.getValue() >= all.get(low.getKey()).epoch);
-      if (lowest.isEmpty()) {
+  /** A binary search for the leader epoch of a log's last record. */
+  private static final class Search {
+    final long end;
+    int low;
+    int high;
+    /** The lowest epoch so far that reaches the end of the log. */
+    int epoch = Replica.UNKNOWN;
+
+    /** With ZooKeeper, a broker that has started while the partition was offline does not know its current epoch. */
+    Search(long end, int currentEpoch) {
+      this.end = end;
+      high = currentEpoch < 0 ? MAX_EPOCH : currentEpoch;
+    }
+
+    int middle() {
+      return (low + high) >>> 1;
+    }
+
+    void apply(FetchResponseData.PartitionData found) {
+      int tried = middle();
+      Errors error = Errors.forCode(found.errorCode());
+      if (error == Errors.OFFSET_OUT_OF_RANGE) { // the epoch is above all of the log's
+        high = tried - 1;
         return;
       }
-      FetchRequestData request = new FetchRequestData();
-      lowest.forEach((p, low) -> request.topics().add(new FetchRequestData.FetchTopic().setTopic(p.topic()).setPartitions(List.of(
-          new FetchRequestData.FetchPartition().setPartition(p.partition()).setFetchOffset(all.get(p).end).setLastFetchedEpoch((low + all.get(p).epoch) >>> 1)))));
-      ((FetchResponseData) call(request, 12)).responses().forEach(topic -> topic.partitions().forEach(found -> {
-        Errors error = Errors.forCode(found.errorCode());
-        if (error != Errors.OFFSET_OUT_OF_RANGE && error != Errors.OFFSET_NOT_AVAILABLE) { // an epoch above the log's, or a low high watermark
-          error.maybeThrow();
-        }
-        TopicPartition p = new TopicPartition(topic.topic(), found.partitionIndex());
-        int tried = (lowest.get(p) + all.get(p).epoch) >>> 1;
-        long epochEnd = found.divergingEpoch().endOffset();
-        if (epochEnd >= 0 && epochEnd < all.get(p).end) {
-          lowest.put(p, tried + 1);
-        } else {
-          all.get(p).epoch = tried;
-        }
-      }));
+      if (error != Errors.OFFSET_NOT_AVAILABLE) { // that error only means a low high watermark
+        error.maybeThrow();
+      }
+      long epochEnd = found.divergingEpoch().endOffset();
+      if (epochEnd >= 0 && epochEnd < end) {
+        low = tried + 1;
+      } else {
+        epoch = tried;
+        high = tried - 1;
+      }
     }
-    throw new IOException("broker " + broker.id() + " does not report its leader epochs");
+  }
+
+  /**
+   * Halves the range of each search. A follower serves no records above its high watermark, but it reports a diverging
+   * epoch if the fetcher's epoch ends before the fetch offset (Partition.readRecords).
+   */
+  private void narrow(Map<TopicPartition, Search> searches) throws IOException {
+    FetchRequestData request = new FetchRequestData();
+    searches.forEach((partition, search) -> {
+      FetchRequestData.FetchPartition fetch = new FetchRequestData.FetchPartition()
+          .setPartition(partition.partition()).setFetchOffset(search.end).setLastFetchedEpoch(search.middle());
+      request.topics().add(new FetchRequestData.FetchTopic().setTopic(partition.topic()).setPartitions(List.of(fetch)));
+    });
+    for (FetchResponseData.FetchableTopicResponse topic : ((FetchResponseData) call(request, 12)).responses()) {
+      for (FetchResponseData.PartitionData found : topic.partitions()) {
+        searches.get(new TopicPartition(topic.topic(), found.partitionIndex())).apply(found);
+      }
+    }
   }
 
   private ApiMessage call(ApiMessage request, int version) throws IOException {

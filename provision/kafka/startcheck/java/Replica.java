@@ -1,9 +1,12 @@
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
@@ -22,18 +25,34 @@ final class Replica {
   /** The replica has no segment. */
   boolean missing = true;
   long end;
+  /** The first offset of each hole between two segments, and the offset after it. Kafka's recovery ignores holes. */
+  final TreeMap<Long, Long> holes = new TreeMap<>();
+  private Path beforeFirstHole;
+  /** The first offset of each leader epoch. Kafka fsyncs them, so they also describe the records that were lost. */
+  private final TreeMap<Integer, Long> epochs = new TreeMap<>();
   /** The leader epoch of the last remaining record, and one that is at least that of every committed record. */
-  int endEpoch = UNKNOWN;
+  private int endEpoch = UNKNOWN;
   int epoch = UNKNOWN;
   long unflushedBytes;
 
   /** The latest metadata, if the topic still exists. */
   PartitionState state;
-  /** No other broker can refill the replica once this one has started. */
-  boolean certainLoss;
+  Outlook outlook = Outlook.UNDECIDED;
   /** The results of a comparison with all other replicas. */
   boolean isBestCopy;
   boolean hasNoCompleteCopy;
+
+  /** What becomes of an incomplete replica once its broker starts. */
+  enum Outlook {
+    /** It may lead or follow. */
+    UNDECIDED,
+    /** It leads, so no other broker can refill it. */
+    LEADS,
+    /** It has to catch up with another replica. */
+    FOLLOWS,
+    /** The topic was deleted or recreated, or the replica was reassigned. */
+    OBSOLETE
+  }
 
   Replica(TopicPartition partition, long committed) {
     this.partition = partition;
@@ -45,35 +64,123 @@ final class Replica {
   }
 
   boolean incomplete() {
+    return isShort() || !holes.isEmpty();
+  }
+
+  /** Reports whether an incomplete replica may lead although another broker has a copy. */
+  boolean blocks() {
+    return outlook == Outlook.UNDECIDED || (outlook == Outlook.LEADS && state.replicas.size() > 1);
+  }
+
+  boolean isShort() {
     return missing || end < committed;
   }
 
-  /** Follows LogLoader.recoverLog, which ends the log at the first invalid batch after the recovery point. */
-  void read(Path dir, long recoveryPoint, long validatedBytes) throws IOException {
+  /** Returns the first offset of each missing range, and the offset after it. */
+  TreeMap<Long, Long> missingRanges() {
+    TreeMap<Long, Long> ranges = new TreeMap<>(holes);
+    if (end < committed) {
+      ranges.put(end, committed);
+    }
+    return ranges;
+  }
+
+  long missingRecords() {
+    return missingRanges().entrySet().stream().mapToLong(range -> range.getValue() - range.getKey()).sum();
+  }
+
+  /** Returns this replica for a comparison. With holes, it equals a contiguous log that is missing as many records. */
+  Copy copy() {
+    if (holes.isEmpty()) {
+      return new Copy(endEpoch, end);
+    }
+    return new Copy(UNKNOWN, Math.max(committed, holes.lastEntry().getValue()) - missingRecords());
+  }
+
+  /** Returns the offset at which a later leader epoch begins in this replica's history, or Long.MAX_VALUE. */
+  long endOfEpoch(int leaderEpoch) {
+    Map.Entry<Integer, Long> next = epochs.higherEntry(leaderEpoch);
+    return next == null ? Long.MAX_VALUE : next.getValue();
+  }
+
+  /** Returns another broker's copy without the records that may diverge from this replica's history. */
+  Copy withoutDivergence(Copy other) {
+    if (other.epoch == UNKNOWN || epochs.higherKey(other.epoch) == null) {
+      return other;
+    }
+    if (!epochs.containsKey(other.epoch)) {
+      return new Copy(other.epoch, 0);
+    }
+    return new Copy(other.epoch, Math.min(other.end, endOfEpoch(other.epoch)));
+  }
+
+  /** Reports whether a result of withoutDivergence provably has every record below the high watermark. */
+  boolean isCoveredBy(Copy other) {
+    return !epochs.isEmpty() && other.epoch != UNKNOWN && other.end >= committed;
+  }
+
+  /**
+   * Follows LogLoader.recoverLog, which ends the log at the first invalid batch after the recovery point. The log
+   * cleaner has compacted the offsets below cleanedUpTo.
+   */
+  void read(Path dir, long recoveryPoint, long cleanedUpTo, long validatedBytes) throws IOException {
     List<Path> files = Segment.list(dir, ".log");
     missing = files.isEmpty();
     for (int i = 0; i < files.size(); i++) {
+      Path file = files.get(i);
       boolean active = i == files.size() - 1;
-      if (!active && Segment.baseOffset(files.get(i + 1)) <= recoveryPoint) {
+      long next = active ? Long.MAX_VALUE : Segment.baseOffset(files.get(i + 1));
+      if (next <= recoveryPoint) {
         continue;
       }
-      unflushedBytes += Files.size(files.get(i));
-      end = Segment.baseOffset(files.get(i));
-      if (!Segment.readTail(files.get(i), active ? validatedBytes : 0, batch -> {
+      unflushedBytes += Files.size(file);
+      end = Segment.baseOffset(file);
+      boolean valid = Segment.readTail(file, active ? validatedBytes : 0, batch -> {
         end = batch.nextOffset();
         endEpoch = batch.leaderEpoch();
-      })) {
+      });
+      if (!valid) {
         break;
       }
+      if (!active && end < next && next > cleanedUpTo && !Segment.wasJustCleaned(file)) {
+        addHole(file, next);
+      }
     }
+    readEpochs(dir);
+    StateFile.read(dir.resolve("partition.metadata"), TOPIC_ID).forEach(line -> topicId = line[1]);
+  }
+
+  private void addHole(Path segment, long next) {
+    Map.Entry<Long, Long> previous = holes.lastEntry();
+    if (previous == null) {
+      beforeFirstHole = segment;
+    }
+    boolean adjacent = previous != null && previous.getValue() == end;
+    holes.put(adjacent ? previous.getKey() : end, next);
+  }
+
+  private void readEpochs(Path dir) {
     for (String[] entry : StateFile.read(dir.resolve("leader-epoch-checkpoint"), EPOCH)) {
       epoch = Integer.parseInt(entry[0]);
-      endEpoch = Long.parseLong(entry[1]) < end ? Math.max(endEpoch, epoch) : endEpoch;
+      long start = Long.parseLong(entry[1]);
+      epochs.put(epoch, start);
+      if (start < end) {
+        endEpoch = Math.max(endEpoch, epoch);
+      }
     }
-    if (!incomplete()) {
+    if (!isShort()) {
       epoch = Math.max(epoch, endEpoch);
     }
-    StateFile.read(dir.resolve("partition.metadata"), TOPIC_ID).forEach(line -> topicId = line[1]);
+  }
+
+  /**
+   * Makes Kafka's recovery truncate the log at its first hole, by appending an invalid byte there. A follower fetches
+   * only from the end of its log, so it would otherwise keep the hole.
+   */
+  void truncateAtHole() throws IOException {
+    Files.write(beforeFirstHole, new byte[1], StandardOpenOption.APPEND, StandardOpenOption.SYNC);
+    end = holes.firstKey();
+    holes.clear();
   }
 
   /** Reports whether the metadata describes this replica's topic, and takes the facts from it that were lost with the files. */
@@ -89,6 +196,13 @@ final class Replica {
 
   @Override
   public String toString() {
-    return "replica " + partition + (missing ? " is missing" : " ends at offset " + end + " instead of " + committed);
+    if (missing) {
+      return "replica " + partition + " is missing";
+    }
+    if (holes.isEmpty()) {
+      return "replica " + partition + " ends at offset " + end + " instead of " + committed;
+    }
+    Map.Entry<Long, Long> hole = holes.firstEntry();
+    return "replica " + partition + " has a hole at offsets " + hole.getKey() + " to " + (hole.getValue() - 1);
   }
 }

@@ -59,6 +59,11 @@ final class Segment {
     return Long.parseLong(file.getFileName().toString().substring(0, 20));
   }
 
+  /** Reports whether the log cleaner is replacing a segment. It checkpoints its progress only afterwards. */
+  static boolean wasJustCleaned(Path file) {
+    return Files.exists(Path.of(file + ".swap")) || Files.exists(Path.of(file + ".deleted"));
+  }
+
   /** Visits the valid batches in at least the given bytes at the end of a file, and reports whether nothing follows them. */
   static boolean readTail(Path file, long bytes, Consumer<Batch> visit) throws IOException {
     try (FileChannel channel = FileChannel.open(file)) {

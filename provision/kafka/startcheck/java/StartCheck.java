@@ -1,20 +1,23 @@
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
 
 /** Compares a broker's logs with its high-watermark checkpoint, and exits once the broker cannot lead with an incomplete replica. */
 final class StartCheck {
   private static final long POLL_MS = 2000;
+  /** The exit code with which the script runs the check again. */
+  private static final int FILES_CHANGED = 75;
 
   private final Options options;
   private final LogDirs logs;
   private final Metadata metadata;
   private final Wait wait;
-  /** The incomplete replicas that the broker could still lead. */
-  private List<Replica> blocking;
+  /** The replicas of an empty log directory are unknown until the cluster has listed them. */
+  private boolean unlisted;
   private String status = "";
 
   public static void main(String[] args) throws Exception {
@@ -24,7 +27,7 @@ final class StartCheck {
       logs.forceRecovery();
       new StartCheck(options, logs).run();
     }
-    CommittedOffsets.record(options.state("committed"), logs);
+    CommittedOffsets.record(options.state("committed"), logs, !options.cannotStart);
     System.exit(0); // the clients' threads are still running
   }
 
@@ -32,80 +35,111 @@ final class StartCheck {
     this.options = options;
     this.logs = logs;
     metadata = new Metadata(options);
-    wait = new Wait(options, logs);
-    blocking = logs.incomplete();
+    wait = new Wait(options, logs, metadata.turn());
+    unlisted = options.empty;
   }
 
   private void run() throws Exception {
     logs.incomplete().forEach(System.out::println);
     metadata.local().ifPresent(states -> update(states, false));
-    boolean unlisted = options.empty;
-    while (unlisted || !blocking.isEmpty()) {
-      Map<TopicPartition, PartitionState> states = metadata.current(options.empty ? null : Replica.topics(logs.incomplete())).orElse(null);
-      if (states != null) {
-        unlisted = false;
-        update(states, true);
-        Election.run(options, blocking, wait.elapsed());
-        if (blocking.stream().allMatch(r -> r.isBestCopy && !options.waitsForever())) {
-          break;
-        }
-      }
-      boolean lostReplicas = unlisted || blocking.stream().anyMatch(r -> r.missing);
-      if (states != null && !lostReplicas && metadata.hasBetterWaiter(logs.missingRecords())) {
-        wait.extend();
-      }
-      // The election above has had its last chance if the time had elapsed before this poll.
-      if (wait.isOver(lostReplicas, metadata.quorum(states != null)) || options.overridden()) {
-        System.out.println("the wait has ended; the broker starts, and may lead with incomplete replicas");
-        blocking.forEach(r -> r.certainLoss |= r.committed == Replica.UNKNOWN);
+    while (!mayStart()) {
+      boolean lastChance = wait.elapsed();
+      boolean responded = poll(lastChance);
+      if (mayStart()) {
         break;
       }
-      report(lostReplicas);
-      Thread.sleep(POLL_MS);
+      boolean lostReplicas = unlisted || blocking().stream().anyMatch(r -> r.missing);
+      boolean bounded = !lostReplicas && !options.waitsForever();
+      wait.advance(lostReplicas, metadata.situation(responded, new Waiter(blocking(), bounded, logs.missingRecords())));
+      boolean timedOut = lastChance && wait.elapsed();
+      if (timedOut || options.overridden()) {
+        System.out.println("the wait has ended; the broker starts, and may lead with incomplete replicas");
+        break;
+      }
+      report(bounded);
+      if (!wait.elapsed()) {
+        Thread.sleep(POLL_MS);
+      }
+      if (logs.haveChanged()) {
+        System.exit(FILES_CHANGED);
+      }
     }
-    if (options.cannotStart) {
-      logs.incomplete().forEach(r -> r.certainLoss = false); // the operator may still restore the data
+    if (!options.cannotStart) {
+      logs.truncateFollowersAtHoles();
     }
+  }
+
+  /** Reports whether the broker would lead only where it has the best copy. Without a limit, it accepts no loss. */
+  private boolean mayStart() {
+    return !unlisted && blocking().stream().allMatch(r -> r.isBestCopy && !options.waitsForever());
+  }
+
+  /** Returns the incomplete replicas that the broker could still lead, although they have other copies. */
+  private List<Replica> blocking() {
+    return logs.incomplete().stream().filter(Replica::blocks).collect(Collectors.toList());
+  }
+
+  /** Reads the partitions, and elects other leaders where it can. It reports whether the cluster has responded. */
+  private boolean poll(boolean lastChance) throws Exception {
+    Set<String> topics = options.empty ? null : Replica.topics(logs.incomplete());
+    Optional<Map<TopicPartition, PartitionState>> states = metadata.current(topics);
+    if (states.isEmpty()) {
+      return false;
+    }
+    unlisted = false;
+    update(states.get(), true);
+    Election.run(options, blocking(), lastChance);
+    return true;
   }
 
   /** Applies the partitions' states. Only the assignments are reliable in states that are not current. */
   private void update(Map<TopicPartition, PartitionState> states, boolean current) {
-    int self = options.brokerId();
     if (options.empty) {
       states.forEach((partition, state) -> {
-        if (state.replicas.contains(self)) {
+        if (state.replicas.contains(options.brokerId())) {
           logs.expect(partition);
         }
       });
     }
-    blocking = new ArrayList<>();
     for (Replica replica : logs.incomplete()) {
-      PartitionState state = states.get(replica.partition);
-      replica.certainLoss = false;
-      if (state == null && !current) { // the metadata log may be damaged too
-        blocking.add(replica);
-      }
-      if (state == null || !replica.identify(state) || !state.replicas.contains(self)) {
-        continue; // deleted, recreated or moved
-      }
-      replica.certainLoss = state.replicas.size() == 1 || current && state.isr.equals(List.of(self));
-      boolean keepsOffline = options.cannotStart && state.offline && state.eligible.contains(self); // until it registers
-      if (state.replicas.size() > 1 && (!current || state.mayElect(self) || keepsOffline)) {
-        blocking.add(replica);
-      }
+      replica.outlook = outlook(replica, states.get(replica.partition), current);
     }
   }
 
+  private Replica.Outlook outlook(Replica replica, PartitionState state, boolean current) {
+    int self = options.brokerId();
+    if (state == null && !current) { // the metadata log may be damaged too
+      return Replica.Outlook.UNDECIDED;
+    }
+    if (state == null || !replica.identify(state) || !state.replicas.contains(self)) {
+      return Replica.Outlook.OBSOLETE;
+    }
+    if (state.replicas.size() == 1) {
+      return Replica.Outlook.LEADS;
+    }
+    if (!current) {
+      return Replica.Outlook.UNDECIDED;
+    }
+    if (state.isr.equals(List.of(self))) {
+      return Replica.Outlook.LEADS;
+    }
+    boolean keepsOffline = options.cannotStart && state.offline && state.eligible.contains(self); // until it registers
+    return state.mayElect(self) || keepsOffline ? Replica.Outlook.UNDECIDED : Replica.Outlook.FOLLOWS;
+  }
+
   /** Publishes the reason for the wait as the unit's status, and the details for ops. */
-  private void report(boolean lostReplicas) throws InterruptedException {
+  private void report(boolean bounded) throws InterruptedException {
     if (options.cannotStart) {
       return;
     }
-    boolean bounded = !lostReplicas && !options.waitsForever();
-    boolean stuck = !bounded && (wait.isOverdue() || blocking.stream().anyMatch(r -> r.hasNoCompleteCopy));
-    String details = blocking.stream().filter(r -> r.committed != Replica.UNKNOWN)
-        .map(r -> String.join(" ", r.partition.topic(), "" + r.partition.partition(), "" + r.end, r.committed + "\n")).collect(Collectors.joining());
-    StateFile.write(options.state("waiting"), (bounded ? "bounded" : stuck ? "stuck" : "unbounded") + "\n" + details);
+    List<Replica> blocking = blocking();
+    boolean stuck = wait.isOverdue() || blocking.stream().anyMatch(r -> r.hasNoCompleteCopy);
+    StringBuilder details = new StringBuilder(bounded ? "bounded\n" : stuck ? "stuck\n" : "unbounded\n");
+    for (Replica replica : blocking) {
+      String name = replica.partition.topic() + " " + replica.partition.partition();
+      replica.missingRanges().forEach((first, next) -> details.append(name + " " + first + " " + next + "\n"));
+    }
+    StateFile.write(options.state("waiting"), details.toString());
     String cause = options.empty ? "a log directory is empty (log.dirs=" + options.server.getProperty("log.dirs") + ")"
         : blocking.get(0) + (blocking.size() > 1 ? ", and " + (blocking.size() - 1) + " more are incomplete" : "");
     String text = "waiting: " + cause + "; the broker starts once other brokers lead the affected partitions" + wait.describe();

@@ -1,5 +1,6 @@
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -21,19 +22,31 @@ import org.apache.kafka.common.utils.Utils;
 /** Reads the partitions from the other brokers, which listen only once they have caught up with the metadata log. */
 final class Metadata {
   private final Options options;
+  private final Optional<MetadataLog> log;
 
   Metadata(Options options) {
     this.options = options;
+    log = readLog(options);
   }
 
-  /** Returns the partitions as this node last knew them. */
-  Optional<Map<TopicPartition, PartitionState>> local() {
+  private static Optional<MetadataLog> readLog(Options options) {
+    String dir = options.server.getProperty("metadata.log.dir", options.logDirs().get(0).toString());
     try {
-      return MetadataLog.read(Path.of(options.server.getProperty("metadata.log.dir", options.logDirs().get(0).toString()), "__cluster_metadata-0"));
+      return MetadataLog.read(Path.of(dir, "__cluster_metadata-0"));
     } catch (IOException | RuntimeException e) {
       Peers.logFailure("read the metadata log", e);
       return Optional.empty();
     }
+  }
+
+  /** Returns the partitions as this node last knew them. */
+  Optional<Map<TopicPartition, PartitionState>> local() {
+    return log.map(MetadataLog::partitions);
+  }
+
+  /** Returns the number of turns by which this broker delays its timeout. Without its metadata log, it comes last. */
+  int turn() {
+    return log.map(found -> FencingOrder.turn(options.brokerId(), found)).orElse(options.peers().size());
   }
 
   /** Returns the partitions of the topics, or of all topics for null, if a broker responds. */
@@ -56,26 +69,31 @@ final class Metadata {
     }
   }
 
-  /** The waiting voters have no shared storage until they have formed a quorum. */
-  boolean hasBetterWaiter(long missingRecords) {
-    return false;
-  }
-
-  /** Derives the quorum's state from the voters' ports. A machine that refuses the connection is up, and its node may be waiting too. */
-  Wait.Quorum quorum(boolean responded) throws InterruptedException {
+  /**
+   * Derives the situation from the nodes' ports. A machine that refuses the connection is up, and its node may be
+   * waiting too. That is never certain, because the nodes have no shared storage until they have formed a quorum.
+   */
+  Situation situation(boolean responded, Waiter own) throws InterruptedException {
     Map<String, Peers.Port> voters = Peers.probe(options.voters());
     boolean votes = options.server.getProperty("process.roles").contains("controller");
     int majority = hosts(voters, Peers.Port.values()).size() / 2 + 1;
-    Set<String> running = hosts(voters, Peers.Port.OPEN);
-    if (running.size() >= majority) {
-      boolean loading = votes && !hosts(Peers.probe(options.peers()), Peers.Port.OPEN).containsAll(running);
-      return loading ? Wait.Quorum.PEER_RECOVERING : Wait.Quorum.AVAILABLE;
+    if (hosts(voters, Peers.Port.OPEN).size() >= majority || (responded && !votes)) {
+      return recovery(votes ? voters : Map.of());
     }
-    if (hosts(voters, Peers.Port.OPEN, Peers.Port.REFUSED).size() < majority && !responded) {
-      return Wait.Quorum.UNREACHABLE;
-    }
+    boolean majorityIsUp = hosts(voters, Peers.Port.OPEN, Peers.Port.REFUSED).size() >= majority;
     // A broker without a vote must outwait the voters, so its time counts only once they are running.
-    return votes ? Wait.Quorum.NEEDS_THIS_VOTER : responded ? Wait.Quorum.AVAILABLE : Wait.Quorum.UNREACHABLE;
+    return votes && (majorityIsUp || responded) ? Situation.NEEDS_THIS_VOTER : Situation.UNREACHABLE;
+  }
+
+  /** A combined node opens its controller's port before its log recovery. Any other broker shows no sign of one. */
+  private Situation recovery(Map<String, Peers.Port> combined) throws InterruptedException {
+    Map<String, Peers.Port> brokers = Peers.probe(options.peers());
+    Set<String> notServing = hosts(brokers, Peers.Port.REFUSED, Peers.Port.UNREACHABLE);
+    if (!Collections.disjoint(notServing, hosts(combined, Peers.Port.OPEN))) {
+      return Situation.PEER_LOADING;
+    }
+    boolean allAreCombined = hosts(combined, Peers.Port.values()).containsAll(hosts(brokers, Peers.Port.REFUSED));
+    return allAreCombined ? Situation.IDLE : Situation.PEER_SILENT;
   }
 
   private static Set<String> hosts(Map<String, Peers.Port> ports, Peers.Port... states) {

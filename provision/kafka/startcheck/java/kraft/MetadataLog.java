@@ -1,33 +1,45 @@
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.metadata.BrokerRegistrationChangeRecord;
 import org.apache.kafka.common.metadata.PartitionChangeRecord;
 import org.apache.kafka.common.metadata.PartitionRecord;
+import org.apache.kafka.common.metadata.RegisterBrokerRecord;
 import org.apache.kafka.common.metadata.RemoveTopicRecord;
 import org.apache.kafka.common.metadata.TopicRecord;
+import org.apache.kafka.common.metadata.UnregisterBrokerRecord;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.metadata.MetadataRecordSerde;
 
-/** Replays the assignments and leader epochs in a node's metadata log, which Kafka fsyncs. */
+/** Replays the brokers, assignments and leader epochs in a node's metadata log, which Kafka fsyncs. */
 final class MetadataLog {
   private static final int CONTROL_BATCH = 0x20;
   private static final int NO_LEADER_CHANGE = -2;
+  private static final int NO_FENCING_CHANGE = 0;
+  private static final int FENCE = 1;
 
   private final Map<Uuid, String> names = new HashMap<>();
   /** In the order of their creation. The partitions of a deleted topic have no replicas. */
   private final Map<Uuid, Map<Integer, PartitionState>> topics = new LinkedHashMap<>();
+  /** The epoch of each registered broker. */
+  final SortedMap<Integer, Long> brokerEpochs = new TreeMap<>();
+  final Set<Integer> unfenced = new HashSet<>();
   private long next;
   private boolean gap;
 
   /** Returns nothing if the log is empty, or lacks any records before its end. */
-  static Optional<Map<TopicPartition, PartitionState>> read(Path dir) throws IOException {
+  static Optional<MetadataLog> read(Path dir) throws IOException {
     MetadataLog log = new MetadataLog();
     List<Path> snapshots = Segment.list(dir, ".checkpoint");
     if (!snapshots.isEmpty()) {
@@ -39,9 +51,15 @@ final class MetadataLog {
     for (Path segment : segments) {
       Segment.readTail(segment, Long.MAX_VALUE, log::append);
     }
+    return log.gap || log.next == 0 || segments.isEmpty() ? Optional.empty() : Optional.of(log);
+  }
+
+  Map<TopicPartition, PartitionState> partitions() {
     Map<TopicPartition, PartitionState> all = new HashMap<>();
-    log.topics.forEach((id, partitions) -> partitions.forEach((index, state) -> all.put(new TopicPartition(log.names.get(id), index), state)));
-    return log.gap || log.next == 0 || segments.isEmpty() ? Optional.empty() : Optional.of(all);
+    topics.forEach((id, partitions) -> {
+      partitions.forEach((index, state) -> all.put(new TopicPartition(names.get(id), index), state));
+    });
+    return all;
   }
 
   private void append(Segment.Batch batch) {
@@ -68,7 +86,31 @@ final class MetadataLog {
     }
   }
 
+  private void applyToBrokers(ApiMessage message) {
+    if (message instanceof RegisterBrokerRecord) {
+      RegisterBrokerRecord broker = (RegisterBrokerRecord) message;
+      brokerEpochs.put(broker.brokerId(), broker.brokerEpoch());
+      setFenced(broker.brokerId(), broker.fenced());
+    } else if (message instanceof BrokerRegistrationChangeRecord) {
+      BrokerRegistrationChangeRecord change = (BrokerRegistrationChangeRecord) message;
+      if (change.fenced() != NO_FENCING_CHANGE) {
+        setFenced(change.brokerId(), change.fenced() == FENCE);
+      }
+    } else if (message instanceof UnregisterBrokerRecord) {
+      brokerEpochs.remove(((UnregisterBrokerRecord) message).brokerId());
+    }
+  }
+
+  private void setFenced(int broker, boolean fenced) {
+    if (fenced) {
+      unfenced.remove(broker);
+    } else {
+      unfenced.add(broker);
+    }
+  }
+
   private void apply(ApiMessage message) {
+    applyToBrokers(message);
     if (message instanceof TopicRecord) {
       names.put(((TopicRecord) message).topicId(), ((TopicRecord) message).name());
     } else if (message instanceof RemoveTopicRecord) {

@@ -16,11 +16,13 @@ import org.apache.zookeeper.ZooKeeper;
 /** Reads the partitions from ZooKeeper. A broker that has just started would report that no topic exists. */
 final class Metadata {
   private static final String TOPICS = "/brokers/topics";
-  private static final String WAITER = "weir-start-check-";
+  private static final String BROKERS = "/brokers/ids";
+  private static final int ANY_VERSION = -1;
 
   private final Options options;
   private final ObjectMapper json = new ObjectMapper();
   private ZooKeeper session;
+  private String announced;
 
   Metadata(Options options) {
     this.options = options;
@@ -29,6 +31,11 @@ final class Metadata {
   /** A broker in ZooKeeper mode has no copy of the metadata. */
   Optional<Map<TopicPartition, PartitionState>> local() {
     return Optional.empty();
+  }
+
+  /** The brokers need no staggered timeouts, because they agree on an order in ZooKeeper. */
+  int turn() {
+    return 0;
   }
 
   /** Returns this broker's partitions of the topics, or of all topics for null, if ZooKeeper responds. */
@@ -50,26 +57,27 @@ final class Metadata {
     }
   }
 
-  /**
-   * Announces a bounded wait in an ephemeral znode, and reports whether another waiting broker is missing fewer records. That one should
-   * start first, because the first broker to register leads all its partitions.
-   */
-  boolean hasBetterWaiter(long missingRecords) throws InterruptedException {
-    String own = String.format("%s%019d-%d", WAITER, missingRecords, options.brokerId());
+  /** Announces this broker's wait, and compares it with the others. A broker registers only after its log recovery. */
+  Situation situation(boolean responded, Waiter own) throws InterruptedException {
+    if (!responded) {
+      return Situation.UNREACHABLE;
+    }
+    String znode = Waiters.znode(options.brokerId(), own);
     try {
-      List<String> names = session.getChildren("/", false);
-      if (!names.contains(own)) {
-        session.create("/" + own, null, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
+      if (session.exists("/" + znode, false) == null) {
+        session.create("/" + znode, null, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
       }
-      return names.stream().anyMatch(name -> name.startsWith(WAITER) && name.compareTo(own) < 0);
+      if (announced != null && !announced.equals(znode) && session.exists("/" + announced, false) != null) {
+        session.delete("/" + announced, ANY_VERSION);
+      }
+      announced = znode;
+      boolean isNew = session.exists(BROKERS, false) == null;
+      List<String> registered = isNew ? List.of() : session.getChildren(BROKERS, false);
+      return new Waiters(options.brokerId(), session.getChildren("/", false), registered).situation(own);
     } catch (KeeperException e) {
       Peers.logFailure("compare the waiting brokers", e);
-      return false;
+      return Situation.PEER_SILENT;
     }
-  }
-
-  Wait.Quorum quorum(boolean responded) {
-    return responded ? Wait.Quorum.AVAILABLE : Wait.Quorum.UNREACHABLE;
   }
 
   private void readTopic(String topic, Map<TopicPartition, PartitionState> all) throws IOException, KeeperException, InterruptedException {
