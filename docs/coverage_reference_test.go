@@ -61,6 +61,8 @@ var coverage = []struct{ feature, tests string }{
 	{"Replaced and unmounted disks, and throttled rebuilds", "TestUnmountedDisk, TestRebuild, TestDisks_Soak, TestRebuild_Soak"},
 	{"Full disks", "TestFullDisk, TestFullDisks_Soak"},
 	{"A boot with damaged brokers", "Readme_PulumiUp, TestBoot_ZooKeeper_Soak, TestBoot_KRaft3_Soak, TestBoot_Secured_Soak, TestBoot_ZooKeeperWaits_Soak, TestBoot_KRaftWaits_Soak"},
+	{"The start check, compared with plain Kafka", "TestBootDifferential_ZooKeeper_Soak, " +
+		"TestBootDifferential_Combined_Soak, TestBootDifferential_Dedicated_Soak"},
 	{"Power failures", "PowerFailure_NothingIsLostSilently, TestPowerFailure_NoSilentDataLossInAnyRestartOrder_Soak"},
 	{"TLS, SCRAM, mTLS, users and ACLs", smoke + "/secured KRaft, SecuredCluster_EnforcesAccessControl"},
 	{"Denied requests in `ops doctor`, and default quotas", "TestSummarize_RealLog_WithJVM, TestUsers_DenialsQuotasAndExport_Soak"},

@@ -31,8 +31,13 @@ const withoutStartCheck = "100c3350"
 
 const quickKafka3 = `jvmOptions: "` + quickJVM + ` -XX:SharedArchiveFile=/var/cache/weir/kafka-3.9.2.jsa"`
 
-// newBootCluster installs a cluster with the last release, and adds the start check, which must restart no broker.
 func newBootCluster(t *testing.T, l layout) bootCluster {
+	return newBootClusterFrom(t, l, withoutStartCheck)
+}
+
+// newBootClusterFrom installs a cluster with the given commit, or with the latest release for "". It then installs the
+// current start check, which must restart no broker.
+func newBootClusterFrom(t *testing.T, l layout, commit string) bootCluster {
 	c := bootCluster{kraft: strings.HasPrefix(l.keys, "mode: kraft"), config: loadConfig(), topics: new(int)}
 	c.project = newProject(t, procedureStack).withContainers(t, "node-", 3).withEnv("WEIR_SLOW=" + busyHost)
 	t.Cleanup(func() {
@@ -45,7 +50,7 @@ func newBootCluster(t *testing.T, l layout) bootCluster {
 	if !c.kraft {
 		sections = append(sections, "zookeeper: {heap: 256m, "+quickKafka3+"}")
 	}
-	c.usePrograms(t, programsAt(t, withoutStartCheck))
+	c.usePrograms(t, programsAt(t, commit))
 	c.apply(t, 0, procedureStackFile(3, l.keys, sections...))
 	if c.brokers = c.addresses(3, 9092); l.users != "" {
 		c.brokers, c.config = c.addresses(3, 9094), c.clientConfig(t, procedureUser)

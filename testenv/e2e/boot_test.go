@@ -107,10 +107,13 @@ func (o outage) cut(t *testing.T, damage map[int]string, late ...int) {
 // progress returns a pattern for the furthest that a broker's start can get without the late ones.
 func (o outage) progress(late int) string {
 	if 2*late < len(o.machines) {
-		return `Server id=[0-9]+\] started|Kafka Server started`
+		return brokerStarted
 	}
 	return `waiting: .*;|Server id=[0-9]+\] started|BrokerLifecycleManager|No readable meta.properties`
 }
+
+// brokerStarted matches the line with which a broker of any release ends its start.
+const brokerStarted = `Server id=[0-9]+\] started|Kafka Server started`
 
 // brokerJournal prints the journal of a broker's latest start.
 const brokerJournal = `journalctl --output=cat "_SYSTEMD_INVOCATION_ID=$(systemctl show --property=InvocationID --value ` + kafkaUnit + `)"`
@@ -128,15 +131,23 @@ func (o outage) awaitISR(t *testing.T, n int) {
 	t.Helper()
 	eventuallyWithin(t, bootTimeout, fmt.Sprintf("%s has %d replicas in sync", o.topic, n), func() bool {
 		pace(t.Context(), time.Second)
-		client, err := sarama.NewClient(o.brokers, o.config)
-		if err != nil {
-			return false
-		}
-		defer client.Close()
-		return len(client.Brokers()) >= n && !slices.ContainsFunc([]int32{0, 1, 2}, func(p int32) bool {
-			isr, _ := client.InSyncReplicas(o.topic, p)
-			_, err := client.GetOffset(o.topic, p, sarama.OffsetNewest)
-			return err != nil || len(isr) < n
-		})
+		return hasReplicasInSync(o.brokers, o.config, o.topic, n)
+	})
+}
+
+func hasReplicasInSync(brokers []string, config *sarama.Config, topic string, n int) bool {
+	client, err := sarama.NewClient(brokers, config)
+	if err != nil {
+		return false
+	}
+	defer client.Close()
+	partitions, err := client.Partitions(topic)
+	if err != nil || len(client.Brokers()) < n {
+		return false
+	}
+	return !slices.ContainsFunc(partitions, func(p int32) bool {
+		isr, _ := client.InSyncReplicas(topic, p)
+		_, err := client.GetOffset(topic, p, sarama.OffsetNewest)
+		return err != nil || len(isr) < n
 	})
 }

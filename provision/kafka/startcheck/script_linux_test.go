@@ -95,7 +95,7 @@ find a b -exec touch -d '-1 hour' {} +
 	}
 }
 
-// The fake sleep stands for the time in which a disk is mounted, or in which a copy makes progress.
+// The fake sleep represents the time in which a disk is mounted, or in which a copy makes progress.
 func TestScript_InspectsDisksAgainWhileWaiting(t *testing.T) {
 	const (
 		files = `rm override; mkdir -p a/__cluster_metadata-0 a/t-0; touch a/__cluster_metadata-0/0.log a/meta.properties
