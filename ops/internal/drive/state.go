@@ -214,20 +214,13 @@ func (p Project) ClearStackDir(stack string) error {
 func (p Project) Runs(stack string) runlog.Dir { return runlog.In(p.Root, stack) }
 
 // RemoveSharedFiles removes the files shared by all stacks once no state is left, counting moved states and states under a
-// former project name. The passphrase is kept while any stack file may contain a secret.
+// former project name. The passphrase is always kept, because a stack in another branch or backend may need it.
 func (p Project) RemoveSharedFiles() error {
 	states, err := filepath.Glob(filepath.Join(p.localStateDir(), ".pulumi", "stacks", "*", "*"))
 	if err != nil || len(states) > 0 {
 		return err
 	}
 	errs := []error{os.RemoveAll(p.localStateDir()), os.RemoveAll(p.home())}
-	configs, _ := filepath.Glob(p.StackFile("*")) // the pattern is valid
-	for _, file := range configs {
-		if text, err := os.ReadFile(file); err != nil || bytes.Contains(text, []byte("encryptionsalt:")) {
-			return errors.Join(errs...)
-		}
-	}
-	errs = append(errs, os.RemoveAll(p.PassphraseFile()))
 	if left, err := os.ReadDir(filepath.Join(p.Root, workDir)); err == nil && len(left) == 1 {
 		errs = append(errs, os.RemoveAll(p.ignoreFile()))
 	}

@@ -30,9 +30,9 @@ func TestTidy_KeepsSharedFilesWhileStateRemains(t *testing.T) {
 			if err := errors.Join(err, s.Forget(), p.RemoveSharedFiles()); err != nil {
 				t.Fatal(err)
 			}
-			for _, file := range []string{state, p.PassphraseFile()} {
-				if _, err := os.Stat(file); (err == nil) != c.stays {
-					t.Errorf("%s: got %v, want it to stay: %t", file, err, c.stays)
+			for file, stays := range map[string]bool{state: c.stays, p.PassphraseFile(): true, p.ignoreFile(): true} {
+				if _, err := os.Stat(file); (err == nil) != stays {
+					t.Errorf("%s: got %v, want it to stay: %t", file, err, stays)
 				}
 			}
 		})
