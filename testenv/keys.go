@@ -11,6 +11,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 
 	"github.com/google/renameio/v2"
@@ -164,6 +165,25 @@ func writeClientConfig(dir string) error {
 		return err
 	}
 	return writeFile(filepath.Join(dir, sshConfigFile), []byte(config.String()), 0o644)
+}
+
+// RewriteClientConfig updates the absolute paths in ssh_config after the keys directory was moved or copied. It does
+// nothing if the file is missing or already names that directory.
+func RewriteClientConfig(ctx context.Context, s Spec) error {
+	key, err := filepath.Abs(filepath.Join(s.KeysDir, clientKeyFile))
+	if err != nil {
+		return err
+	}
+	config, err := os.ReadFile(filepath.Join(s.KeysDir, sshConfigFile))
+	if errors.Is(err, fs.ErrNotExist) || strings.Contains(string(config), strconv.Quote(key)) {
+		return nil
+	}
+	release, err := lock(ctx, "stack-"+s.Stack)
+	if err != nil {
+		return err
+	}
+	defer release()
+	return writeClientConfig(s.KeysDir)
 }
 
 // Unlist deletes a removed machine's entries from known_hosts and ssh_config. Its keys are kept, and the

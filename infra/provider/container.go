@@ -263,6 +263,9 @@ func (m Machine) Read(ctx context.Context, req infer.ReadRequest[MachineArgs, Ma
 	} else if err != nil {
 		return gone, err
 	}
+	if err := testenv.RewriteClientConfig(ctx, a.spec()); err != nil {
+		recorder.Warn(ctx, "cannot update ssh_config: "+err.Error())
+	}
 	power := running
 	if !status.Running {
 		power = "stopped"

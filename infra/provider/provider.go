@@ -66,6 +66,7 @@ func New(env *Env) (p.Provider, error) {
 	provider = update.WithPhases(provider, env.update)                 // whether a phase runs depends on the other resources
 	provider = withConfig(provider, env)                               // infer would replace every topic when the configuration changes
 	provider = adapter.WithImport(provider, traits)                    // infer would import zero values
+	provider = withLocalPaths(provider, env.Project)                   // the state has the paths of one workstation
 	if env.Driver == PulumiCLI {
 		provider = withRemovalWarnings(provider, env)                    // the CLI shows no plan
 		provider = update.WithDeferredChanges(provider, env.update)      // the CLI may not refresh

@@ -2,10 +2,12 @@ package e2e
 
 import (
 	"fmt"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"weir/infra/stack"
+	"weir/provision/release"
 )
 
 const (
@@ -170,8 +172,33 @@ func testExamples_Article(t *testing.T) {
 	g.must(t, 0, `pulumi plugin install resource weir 0.1.0 --file ../dist/pulumi-resource-weir-v0.1.0-linux-*.tar.gz
 mkdir -p sdks/weir-weir && cp -R "$REPO/infra/weir" sdks/weir-weir/ && echo 'module weir/infra' >sdks/weir-weir/go.mod
 go -C sdks/weir-weir mod edit -go 1.26.0
-go mod tidy && pulumi up --yes`)
+go mod tidy`)
+	g.must(t, 1, `grep -rlF "$(dirname "$PWD")" --exclude-dir=home --exclude-dir=.pulumi .`)
+	g.must(t, 0, "pulumi up --yes")
 	wantAll(t, g.must(t, 0, "ops runs show last"), "/myid")
 	wantAll(t, g.must(t, 0, "ops verify --only zookeeper,topics,jobs -o wide"), "2 of 2 followers", "job producer", "job popularity")
-	g.must(t, 0, "ops preflight && pulumi destroy --yes && go test ./...")
+	g.must(t, 0, "ops preflight")
+	clone := g.cloneOfArticle(t)
+	wantNone(t, clone.must(t, 0, "pulumi preview --diff --expect-no-changes"), "/article/")
+	g.must(t, 0, "mv .weir ../weir-of-article")
+	clone.must(t, 0, "pulumi preview --expect-no-changes && ops top")
+	wantAll(t, clone.must(t, 0, "ops test --like dev -- ops topic list"), "user-behavior-topic")
+	clone.must(t, 0, "pulumi destroy --yes --skip-preview && go test ./...")
+}
+
+// cloneOfArticle returns a colleague's shell, which has the same backend, passphrase and keys, but another home
+// directory and its own plugin. The caches are shared to save time.
+func (g guest) cloneOfArticle(t *testing.T) guest {
+	home := filepath.Join(filepath.Dir(g.dir), "colleague")
+	cache, err := release.DefaultDir()
+	if err != nil {
+		t.Fatal(err)
+	}
+	variables := strings.Fields(g.must(t, 0, `for v in GOCACHE GOMODCACHE GOPROXY GOENV; do echo "$v=$(go env $v)"; done`))
+	variables = append(variables, "HOME="+home, "PULUMI_HOME="+home+"/.pulumi", "WEIR_CACHE="+cache)
+	g.must(t, 0, "mkdir -p ../colleague/shop && cp -Rp .weir Pulumi*.yaml go.* *.go sdks testcluster ../colleague/shop")
+	clone := g.in("../colleague/shop", variables...)
+	clone.must(t, 0, `pulumi stack select dev
+pulumi plugin install resource weir 0.1.0 --file ../../dist/pulumi-resource-weir-v0.1.0-linux-*.tar.gz`)
+	return clone
 }

@@ -4,10 +4,13 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"os"
+	"strings"
 
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 
 	"weir/infra/internal/catalog"
+	"weir/infra/internal/config"
 	"weir/infra/internal/declare"
 	"weir/infra/weir"
 	"weir/provision/preflight"
@@ -58,12 +61,30 @@ func declareVerification(d *declare.Declaration) error {
 	if output(d); !d.Config.Verify {
 		return nil
 	}
-	text, err := json.Marshal(d.Config)
+	home, _ := os.UserHomeDir() // without one, no path is below it
+	digest, err := revision(d.Config, home)
 	if err != nil {
 		return err
 	}
 	_, err = weir.NewVerification(d.Context, d.Name("verification"), &weir.VerificationArgs{
-		Inventory: d.After(d.Outputs[Output], d.Phases...), Revision: pulumi.String(fmt.Sprintf("%x", sha256.Sum256(text))),
+		Inventory: d.After(d.Outputs[Output], d.Phases...), Revision: pulumi.String(digest),
 	}, d.Options("")...)
 	return err
+}
+
+// revision returns a digest of the config that is the same in every clone of the project.
+func revision(c config.Config, home string) (string, error) {
+	encoded, err := json.Marshal(c)
+	if err != nil {
+		return "", err
+	}
+	text := string(encoded)
+	for _, dir := range []struct{ path, name string }{{c.Root, "."}, {home, "~"}} {
+		if dir.path == "" {
+			continue
+		}
+		quoted, _ := json.Marshal(dir.path + "/") // a string can always be encoded
+		text = strings.ReplaceAll(text, strings.TrimSuffix(string(quoted), `"`), `"`+dir.name+"/")
+	}
+	return fmt.Sprintf("%x", sha256.Sum256([]byte(text))), nil
 }

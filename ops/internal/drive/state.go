@@ -20,6 +20,7 @@ import (
 	"weir/ops/internal/drive/state"
 	"weir/provision/inventory"
 	"weir/provision/remote"
+	"weir/provision/workstation/relocate"
 	"weir/provision/workstation/runlog"
 )
 
@@ -52,7 +53,9 @@ func (s *Stack) Cluster(ctx context.Context) (inventory.Cluster, error) {
 	containers := saved.Of(component).Machines("Machine") // the container machines
 	login := remote.NewLogins(s.Options.Pinned).Of        // the last update may have used another operator's credentials
 	if len(s.Options.Pinned) == 0 {                       // the stack file could not be read
-		login = defaultLogin
+		home, _ := os.UserHomeDir() // without one, only the project is searched
+		local := relocate.New(s.Project.Root, home)
+		login = func(h remote.Host) remote.Host { return defaultLogin(local.Host(h)) }
 	}
 	for i := range c.Machines {
 		m := &c.Machines[i]
