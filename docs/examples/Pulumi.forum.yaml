@@ -13,6 +13,7 @@ config:
     requireConfirmation: true
     # pulumi up ends each change with the checks of ops verify.
     verify: true
+    hideInventory: true
     # An exact reproduction of the article's cluster, with the same software, user, paths and
     # properties files. See docs/demo.md for the drawbacks.
     zookeeper:

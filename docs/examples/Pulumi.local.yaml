@@ -7,6 +7,7 @@ config:
       - {name: weir-3, address: 172.30.77.13, container: true}
     # pulumi up ends each change with the checks of ops verify.
     verify: true
+    hideInventory: true
     # Tuned for low memory use and fast startup. Remove jvmOptions before benchmarking.
     zookeeper: {heap: 256m, jvmOptions: "-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:SharedArchiveFile=/var/cache/weir/kafka-3.9.2.jsa"}
     kafka:

@@ -8,6 +8,7 @@ config:
     ssh: {user: admin, privateKeyFile: ~/.ssh/id_ed25519, knownHosts: ~/.ssh/known_hosts}
     requireConfirmation: true
     verify: true
+    hideInventory: true
     kafka:
       mode: kraft
       version: 4.4.0

@@ -25,6 +25,7 @@ func addCluster(t *testing.T, pkg *pschema.PackageSpec) {
 	t.Helper()
 	s := clusterSchema{t, pkg.Types, sectionComments(t)}
 	inputs := s.object(reflect.TypeFor[config.Config]())
+	delete(inputs.Properties, "hideInventory") // a Cluster exports no stack output
 	inputs.Properties["name"] = pschema.PropertySpec{TypeSpec: stringType, Description: "Identifies the cluster that owns the machines. " +
 		"A machine that belongs to another cluster is rejected. Defaults to the names of the resource and the stack, joined by a hyphen."}
 	inputs.Properties[clusterresource.SecretsKey] = pschema.PropertySpec{

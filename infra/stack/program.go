@@ -16,6 +16,9 @@ import (
 // marked secret if it contains secrets.
 const Output = program.Output
 
+// HiddenOutput is the name that replaces [Output] if the stack file sets hideInventory.
+const HiddenOutput = program.HiddenOutput
+
 // UsersOutput is the name of the secret stack output that holds the users' passwords, as a JSON map of [Login].
 const UsersOutput = users.Output
 

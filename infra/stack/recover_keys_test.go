@@ -38,7 +38,7 @@ const rareKeys = `config:
 `
 
 func TestUnrecoverableKeys(t *testing.T) {
-	const want = "java.install, os.skipChecks, include, topicRules, requireConfirmation, verify, " +
+	const want = "java.install, os.skipChecks, include, topicRules, requireConfirmation, verify, hideInventory, " +
 		"topic.needsAllReplicas, user.unmonitored, every deleteData, " +
 		"and under kafka: receipt, balance, balanceTraffic, raiseLevels, maxConcurrentRestarts, rebuildThrottle, " +
 		"minHealthySeconds, beforeRestart, afterRestart, hookTimeoutSeconds, tls.authority and tls.sign"

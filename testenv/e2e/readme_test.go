@@ -15,10 +15,14 @@ const (
 
 	maxFirstUpLines     = 200
 	maxDiagnosticsLines = 35
+	maxUnchangedLines   = 40
 )
 
-// uncountedLines matches the output cluster, and the lines whose number depends on the speed of the host.
-var uncountedLines = regexp.MustCompile(`(?m)^(@ .*|.* elapsed\).*|[ +]+cluster *: .*(\n {8}.*)*)\n`)
+// uncountedLines matches the lines whose number depends on the speed of the host.
+var uncountedLines = regexp.MustCompile(`(?m)^(@ .*|.* elapsed\).*)\n`)
+
+// refreshLines matches the progress of a refresh, which a terminal shows in place.
+var refreshLines = regexp.MustCompile(`(?m)^ ~ .* refresh.*\n`)
 
 // readme follows the README's pulumi up, with the default stack file under other names and addresses.
 type readme struct{ project }
@@ -68,7 +72,11 @@ func (r readme) verify(t *testing.T) {
 }
 
 func (r readme) updateWithoutChanges(t *testing.T) {
-	r.shell(t, 0, "pulumi up --yes --skip-preview --expect-no-changes")
+	out := r.shell(t, 0, "pulumi up --yes --skip-preview --expect-no-changes").stdout
+	out = refreshLines.ReplaceAllString(uncountedLines.ReplaceAllString(out, ""), "")
+	if got := strings.Count(out, "\n"); got > maxUnchangedLines {
+		t.Errorf("got %d lines, want at most %d:\n%s", got, maxUnchangedLines, out)
+	}
 	wantAll(t, r.shell(t, 0, "ops repair --dry-run").stdout, "no changes")
 	wantAll(t, r.shell(t, 0, "ops up --yes --no-verify").stdout, "no changes")
 }

@@ -88,6 +88,9 @@ type Config struct {
 	// Verify makes `pulumi up` stop at a failed preflight check, and end every change with the checks of `ops verify`. It then fails if they
 	// fail or a change was deferred. See [Verify an update](../pulumi.md#verify-an-update).
 	Verify bool `yaml:"verify" json:",omitempty"`
+	// HideInventory renames the stack output `cluster` to `__cluster`, so that `pulumi up` does not print its hundreds
+	// of lines. `ops` reads either name. `ops init` and `ops adopt` set it.
+	HideInventory bool `yaml:"hideInventory" json:",omitempty"`
 
 	// Included holds the files that Include lists. Topics, Users and Connect already contain their entries.
 	Included []IncludedFile `yaml:"-" json:"-"`

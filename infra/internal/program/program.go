@@ -39,6 +39,9 @@ func Run(ctx *pulumi.Context, root, state string, without []string, warn bool) (
 		return nil, err
 	}
 	for name, value := range d.Outputs {
+		if name == Output && cfg.HideInventory {
+			name = HiddenOutput
+		}
 		ctx.Export(name, value)
 	}
 	exportEndpoints(d, addresses)
@@ -58,6 +61,10 @@ func Declare(d *declare.Declaration) (*Resources, error) {
 // Output is the name of the stack output that describes the cluster, as an inventory.Cluster in JSON. It is
 // marked secret if it contains secrets.
 const Output = "cluster"
+
+// HiddenOutput replaces Output in a stack with hideInventory. Pulumi does not display a property whose name starts with
+// two underscores. A secret would be as short, but ops would have to decrypt it for every command.
+const HiddenOutput = "__cluster"
 
 // Resources holds the resources declared by a stack file. Package stack converts it to a type with the same
 // fields, and documents them.

@@ -180,6 +180,7 @@ func IsGenerated(p drive.Project, name string) bool {
 	existing, err := app.ParseConfig(p, name, text)
 	return err == nil && slices.ContainsFunc(subnet.Choices(d.subnet()), func(subnet netip.Prefix) bool {
 		d.Subnet, d.basePort = subnet, existing.Containers.BasePort
+		d.verify, d.hideInventory = existing.Verify, existing.HideInventory // earlier versions omit these keys
 		return slices.ContainsFunc([]bool{false, true}, func(closed bool) bool {
 			d.LocalWebPage = closed
 			generated, err1 := d.YAML(name)

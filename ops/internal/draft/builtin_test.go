@@ -33,11 +33,17 @@ func TestIsGenerated_RecognizesFilesOfEarlierVersions(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		current, err := d.withSafeguards(name).YAML(name)
+		if err != nil {
+			t.Fatal(err)
+		}
 		for _, c := range []struct {
 			what, text string
 			want       bool
 		}{
 			{"first release", string(released), true},
+			{"current", string(current), true},
+			{"without hideInventory", strings.Replace(string(current), "    hideInventory: true\n", "", 1), true},
 			{"different subnet", string(moved), true},
 			{"without the log cleaner buffer size", buffers.ReplaceAllString(string(moved), ""), true},
 			{"without the internal topic partition counts", partitions.ReplaceAllString(string(moved), ""), true},

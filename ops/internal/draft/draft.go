@@ -37,8 +37,8 @@ type Draft struct {
 	Demo, NoDemo bool
 	// LocalWebPage keeps the calculator's web page local to its machine, as the first release did.
 	LocalWebPage bool
-	// requireConfirmation and verify set the keys of those names.
-	requireConfirmation, verify bool
+	// requireConfirmation, verify and hideInventory set the keys of those names.
+	requireConfirmation, verify, hideInventory bool
 	// basePort is the value of containers.basePort.
 	basePort int
 	// diskReserve is the value of kafka.diskReserve in a new cluster, or "" to omit it.
@@ -94,7 +94,7 @@ func (d Draft) YAML(name string) ([]byte, error) {
 	err = draftTemplate.Execute(&b, map[string]any{
 		"Stack": name, "Name": d.name(name), "Machines": machines, "SSH": d.SSH, "Own": d.Containers == 0, "There": existing, "Sections": sections, "Verify": d.verify, "RequireConfirmation": d.requireConfirmation,
 		"DiskReserve": d.diskReserve, "Article": d.Article, "KRaft": d.KRaft, "Presets": d.presets(names, existing), "Controllers": controllers(names), "Demo": !existing && (d.Demo || d.Article || d.Containers > 0 && !d.NoDemo),
-		"Containers": d.containers(), "Published": d.basePort != 0,
+		"Containers": d.containers(), "Published": d.basePort != 0, "HideInventory": d.hideInventory,
 		"Page": d.Containers > 0 && !d.LocalWebPage, "First": machines[0].Name, "Second": machines[min(1, len(machines)-1)].Name, "Third": machines[min(2, len(machines)-1)].Name,
 	})
 	return b.Bytes(), err
@@ -208,6 +208,8 @@ log.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 3, transa
 {{end}}
 {{- if .Verify}}    # pulumi up ends each change with the checks of ops verify.
     verify: true
+{{end}}
+{{- if .HideInventory}}    hideInventory: true
 {{end}}
 {{- if .There}}{{.Sections}}{{else if .Article}}    # An exact reproduction of the article's cluster, with the same software, user, paths and
     # properties files. See docs/demo.md for the drawbacks.

@@ -76,6 +76,7 @@ func (d Draft) withSafeguards(name string) Draft {
 	_, builtin := Builtin(name)
 	disposable := builtin && d.Containers > 0
 	d.verify = d.Recovered == nil // a recovered stack may have scripts that predate these keys
+	d.hideInventory = d.Recovered == nil
 	d.requireConfirmation = d.verify && !disposable
 	switch {
 	case d.Containers == 0:

@@ -59,7 +59,8 @@ func (s *Stack) CheckCustomProgram() error {
 func ourOutputs(r state.Resource) []string {
 	var listed string
 	_ = json.Unmarshal(r.Outputs[stack.ListOutput], &listed) // absent from older states
-	return append(strings.Split(listed, ","), stack.Output, stack.UsersOutput, stack.AppliedOutput, stack.AppliedDigestOutput, stack.ListOutput, state.RepairOutput)
+	return append(strings.Split(listed, ","), stack.Output, stack.HiddenOutput, stack.UsersOutput,
+		stack.AppliedOutput, stack.AppliedDigestOutput, stack.ListOutput, state.RepairOutput)
 }
 
 // ours reports whether weir's program declared the resource. Go programs record a stack trace for each

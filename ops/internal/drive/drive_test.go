@@ -20,6 +20,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/auto/events"
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 
+	"weir/infra/stack"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/drive/event"
 	"weir/ops/internal/drive/statestore"
@@ -170,6 +171,22 @@ func TestClone_ReportsMissingStateAndKeys(t *testing.T) {
 	}
 	if _, err := os.Stat(p.PassphraseFile()); err == nil {
 		t.Error("a new passphrase was made, which opens nothing")
+	}
+}
+
+func TestCluster_ReadsHiddenOutput(t *testing.T) {
+	inventory := pulumi.String(`{"name":"demo"}`)
+	for kind, value := range map[string]pulumi.Input{"plain": inventory, "secret": pulumi.ToSecret(inventory)} {
+		s, _ := newStack(t, newProject(t), func(ctx *pulumi.Context) error {
+			ctx.Export(stack.HiddenOutput, value)
+			return nil
+		})
+		if _, err := s.Up(t.Context(), nil); err != nil {
+			t.Fatal(err)
+		}
+		if c, err := s.Cluster(t.Context()); err != nil || c.Name != "demo" {
+			t.Errorf("%s: got %+v and %v, want cluster demo", kind, c, err)
+		}
 	}
 }
 

@@ -102,15 +102,19 @@ func (s *Stack) noStackError() error {
 // described returns the cluster from the stack's output.
 func (s *Stack) described(ctx context.Context, saved state.State) (c inventory.Cluster, err error) {
 	// If the output is not secret, read it directly from the state. Decrypting it would take half a second.
+	name := clusterOutput
+	if saved.Output(stack.HiddenOutput) != nil {
+		name = stack.HiddenOutput
+	}
 	var plain string
-	if value := saved.Output(clusterOutput); json.Unmarshal(value, &plain) == nil { // a secret is stored as an object, not a string
+	if value := saved.Output(name); json.Unmarshal(value, &plain) == nil { // a secret is stored as an object, not a string
 		return c, decodeCluster(value, &c)
 	}
 	outputs, err := s.outputs(ctx)
 	if err != nil {
 		return c, err
 	}
-	value, ok := outputs[clusterOutput]
+	value, ok := outputs[name]
 	if !ok {
 		return c, fmt.Errorf("stack %s %w; run `ops up --stack %s`", s.Name, ErrUnfinished, s.Name)
 	}

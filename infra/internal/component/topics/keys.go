@@ -13,6 +13,7 @@ func (Component) Keys() []config.Key {
 		{Name: "Config.requireConfirmation", How: config.Live, Risks: config.Data, Recovery: config.Lost,
 			Note: "records stay protected during the update that disables it"},
 		{Name: "Config.verify", How: config.Live, Risks: config.Data, Recovery: config.Lost},
+		{Name: "Config.hideInventory", How: config.Live, Risks: config.Harmless, Recovery: config.Lost},
 
 		{Name: "Topic.name", How: config.Live, Risks: config.Harmless,
 			Note: "a new name creates a new topic; the old topic and its records are kept unless `deleteData` was " +
