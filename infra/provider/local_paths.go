@@ -13,9 +13,9 @@ import (
 	"weir/testenv"
 )
 
-// withLocalPaths lets a state be used from any clone. The state has the absolute paths of whoever applied it, and
-// programs need absolute paths in the outputs. The provider therefore replaces stored paths with those of this host's
-// copies, and a refresh saves them.
+// withLocalPaths lets a state be used from any clone. The state has the absolute paths of the last update, and
+// programs need absolute paths in the outputs. The provider therefore redirects stored paths to this host's copies, and
+// a refresh saves the result.
 func withLocalPaths(provider p.Provider, project string) p.Provider {
 	home, _ := os.UserHomeDir() // without one, only the project is searched
 	local := localPaths{relocate.New(project, home)}

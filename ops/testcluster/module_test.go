@@ -27,6 +27,15 @@ func TestModule(t *testing.T) {
 			t.Errorf("got\n%s\nwant\n%s", got, manifest)
 		}
 	})
+	t.Run("a module that requires weir needs no archive", func(t *testing.T) {
+		const script = `weir=$(cd ../.. && pwd); mkdir "$0/ours"; cd "$0/ours"; cp "$weir/go.mod" "$weir/go.sum" .
+go mod edit -module ours -dropreplace github.com/charmbracelet/bubbletea
+go mod edit -require weir@v0.0.0 -replace "weir=$weir"
+go list -find -mod=mod -f '{{.Module.Path}}' weir/ops/testcluster weir/infra/weir`
+		if got := run(t, script); got != "weir\nweir\n" {
+			t.Errorf("got %q, want both packages from module weir", got)
+		}
+	})
 	t.Run("results are not cached", func(t *testing.T) {
 		if got := run(t, `cd "$0"; go test -vet=off ./...; go test -vet=off ./...`); strings.Contains(got, "(cached)") || strings.Count(got, "ok ") != 4 {
 			t.Errorf("got\n%s\nwant two runs of both packages", got)

@@ -106,8 +106,8 @@ func (s *Stack) described(ctx context.Context, saved state.State) (c inventory.C
 	if saved.Output(stack.HiddenOutput) != nil {
 		name = stack.HiddenOutput
 	}
-	var plain string
-	if value := saved.Output(name); json.Unmarshal(value, &plain) == nil { // a secret is stored as an object, not a string
+	var plain string // a secret is stored as an object, not a string
+	if value := saved.Output(name); json.Unmarshal(value, &plain) == nil {
 		return c, decodeCluster(value, &c)
 	}
 	outputs, err := s.outputs(ctx)

@@ -3,6 +3,8 @@ package client
 import (
 	"bytes"
 	"context"
+	"errors"
+	"go/build"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -98,6 +100,16 @@ func TestShellExample_RequiresOIDCForOAuth(t *testing.T) {
 		if out, err := cmd.CombinedOutput(); (err == nil) != works || strings.Contains(string(out), "no OIDC support") == works {
 			t.Errorf("%s: got %v and %q", features, err, out)
 		}
+	}
+}
+
+// go mod tidy would otherwise add the example's imports to the module that contains the directory.
+func TestExample_IsNotPartOfModule(t *testing.T) {
+	c := Client{Dir: t.TempDir(), OAuth: &inventory.OAuth{}, Reads: true}
+	must(c.Write())(t)
+	found, err := build.ImportDir(c.Dir, 0)
+	if !errors.As(err, new(*build.NoGoError)) || !slices.Contains(found.IgnoredGoFiles, "example.go") {
+		t.Errorf("got the Go files %q and %v, want only an ignored example.go", found.GoFiles, err)
 	}
 }
 
