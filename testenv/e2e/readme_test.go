@@ -21,8 +21,9 @@ const (
 // uncountedLines matches the lines whose number depends on the speed of the host.
 var uncountedLines = regexp.MustCompile(`(?m)^(@ .*|.* elapsed\).*)\n`)
 
-// refreshLines matches the progress of a refresh, which a terminal shows in place.
-var refreshLines = regexp.MustCompile(`(?m)^ ~ .* refresh.*\n`)
+// transientLines matches the progress of a refresh, which a terminal shows in place, and the warning about the tests'
+// language host.
+var transientLines = regexp.MustCompile(`(?m)^( ~ .* refresh|.*using pulumi-language-go from).*\n`)
 
 // readme follows the README's pulumi up, with the default stack file under other names and addresses.
 type readme struct{ project }
@@ -73,7 +74,7 @@ func (r readme) verify(t *testing.T) {
 
 func (r readme) updateWithoutChanges(t *testing.T) {
 	out := r.shell(t, 0, "pulumi up --yes --skip-preview --expect-no-changes").stdout
-	out = refreshLines.ReplaceAllString(uncountedLines.ReplaceAllString(out, ""), "")
+	out = transientLines.ReplaceAllString(uncountedLines.ReplaceAllString(out, ""), "")
 	if got := strings.Count(out, "\n"); got > maxUnchangedLines {
 		t.Errorf("got %d lines, want at most %d:\n%s", got, maxUnchangedLines, out)
 	}
