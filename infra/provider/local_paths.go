@@ -10,7 +10,6 @@ import (
 
 	"weir/infra/provider/internal/adapter"
 	"weir/provision/workstation/relocate"
-	"weir/testenv"
 )
 
 // withLocalPaths lets a state be used from any clone. The state has the absolute paths of the last update, and
@@ -74,7 +73,7 @@ func (l localPaths) files(m property.Map) property.Map {
 
 // keysDir identifies a keys directory by its private key.
 func (l localPaths) keysDir(stored string) string {
-	key, _ := testenv.Spec{KeysDir: stored}.Client()
+	key, _ := MachineArgs{KeysDir: stored}.spec().Client()
 	local := l.File(key)
 	if local == key {
 		return stored
