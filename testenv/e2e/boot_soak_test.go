@@ -211,8 +211,9 @@ func (c bootCluster) copiesReplica(t *testing.T) {
 	if err != nil || named == nil {
 		t.Fatalf("got %q, %v; want a replica to copy", advice, err)
 	}
-	script := regexp.MustCompile("ops ssh db-1[^`]*").Find(manual)
-	c.shell(t, 0, strings.NewReplacer("ops ", "bin/ops ", "orders-1", named[1], "db-1", named[2], "db-2", named[3]).Replace(string(script)))
+	script := regexp.MustCompile("partition=orders-1[^`]*").Find(manual)
+	names := strings.NewReplacer("ops ", "bin/ops ", "orders-1", named[1], "db-1", named[2], "db-2", named[3])
+	wantAll(t, c.shell(t, 0, names.Replace(string(script))).stdout, "copied")
 	o.awaitISR(t, 3)
 	o.check(t)
 	c.wantHealthy(t)
