@@ -85,7 +85,7 @@ var coverage = []struct{ feature, tests string }{
 	{"Backup to S3 (SeaweedFS), versioning and encryption", "TestBackup_Acceptance_Soak, TestBackup_VersionedBuckets_Soak, TestBackup_Encryption_Soak"},
 	{"HDFS and Spark", "Smoke_SparkCountsWithCheckpointsOnHDFS, HDFS_PreservesData, Spark_CountsEveryMessageOnce"},
 	{"The demo's calculator under faults", "Calculator_CountsExactlyOnceAcrossKills, TestCalculator_ExactlyOnceUnderRandomFaults_Soak, TestCalculator_RebuildRestoresHealth_Soak"},
-	{"Ranking a real site, and recovering its totals", "TestSite_FollowsManual_Soak, TestSite_TotalsSurviveLostMachine_Soak, TestCalculator_ResumesFromSnapshots_Soak"},
+	{"Ranking a real site, and recovering its totals", "TestSite_FollowsManual_Soak, TestSite_TotalsSurviveLostMachine_Soak, TestCalculator_ResumesFromSnapshots_Soak, TestCalculator_KeepsTotalsAcrossBreaks_Soak"},
 	{"`ops test`", "NoRoute_CopyEnforcesACLs, OpsTest_RemovesClusterAfterKill, OpsTest_RunsInParallel, OpsTest_FeedsConsumer, OpsTest_ServesContainers"},
 	{"`ops test` in CI jobs", "OpsTest_RunsInCIJobs, OpsTest_FillsCache, OpsTest_SharesEngine"},
 	{"Containers without a route to their addresses", "NoRoute_CopyEnforcesACLs, NoRoute_ExamplesNeedTheirACL, NoRoute_StackSurvivesRestarts"},

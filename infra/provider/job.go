@@ -11,6 +11,7 @@ import (
 
 	"weir/infra/internal/carry"
 	"weir/infra/provider/internal/lifecycle"
+	"weir/infra/provider/internal/recorder"
 	"weir/provision/job"
 	"weir/provision/kafka/client/login"
 	"weir/provision/machine/properties"
@@ -28,8 +29,28 @@ func newJob(env *Env) *Job {
 			return JobState{JobArgs: a, Seen: seen, Unit: job.Spec{Name: a.Name}.Unit()}
 		},
 		Args:    func(s *JobState) *JobArgs { return &s.JobArgs },
-		Certify: env.certifyJob,
+		Certify: env.certifyJob, Note: newTopicNote, Done: env.confirmCalculator,
 	}}
+}
+
+// newTopicNote warns that a calculator stops if its input topic changes.
+func newTopicNote(now, was *JobArgs) string {
+	s, before := now.spec(), was.spec().Topic()
+	if !s.IsCalculator() || before == "" || s.Topic() == "" || before == s.Topic() {
+		return ""
+	}
+	return "the job's totals belong to topic " + before + ", so it stops until you run " + job.NewTopicAdvice(s.Name)
+}
+
+// confirmCalculator lets a fenced calculator publish again, because an update has declared it to be the job.
+func (e *Env) confirmCalculator(ctx context.Context, j *JobArgs) {
+	s := j.spec()
+	if !s.IsCalculator() {
+		return
+	}
+	if err := s.TakeOver(ctx, e.Fleet.Pool.On(j.Connection.Host(j.Machine))); err != nil {
+		recorder.Warn(ctx, err.Error())
+	}
 }
 
 func (j *Job) descriptor() descriptor {

@@ -14,6 +14,7 @@ import (
 	"weir/infra/provider/internal/recorder"
 	"weir/infra/provider/internal/update"
 	"weir/provision/fleet"
+	"weir/provision/job"
 	"weir/provision/kafka"
 	"weir/provision/kafka/data/expiry"
 	"weir/provision/kafka/data/topics"
@@ -41,13 +42,26 @@ func (t Topic) previewCreation(ctx context.Context, want TopicArgs, declared top
 	}
 	t.redact(ctx, want)
 	var remark string
+	var plan runlog.Plan
 	if !errors.Is(err, kafka.ErrNoTopic) {
 		remark = "if the topic already exists, it will be adopted"
 	} else if err := t.checkCreate(ctx, want, declared); err != nil {
 		return err
+	} else {
+		plan.Note = t.earlierTotalsNote(ctx, want)
 	}
-	planCluster(ctx, runlog.Plan{}, nil, []machine.Step{declared.CreateStep()}, remark)
+	planCluster(ctx, plan, nil, []machine.Step{declared.CreateStep()}, remark)
 	return ctx.Err()
+}
+
+// earlierTotalsNote warns if a missing topic has a snapshot topic, which then holds the totals of a deleted one.
+func (t Topic) earlierTotalsNote(ctx context.Context, a TopicArgs) string {
+	a.Name += job.SnapshotSuffix
+	if _, err := t.describe(ctx, a); err != nil {
+		return ""
+	}
+	return "the totals in " + a.Name + " belong to a deleted topic, so their calculator stops until you run " +
+		job.NewTopicAdvice("NAME")
 }
 
 func (t Topic) checkCreate(ctx context.Context, a TopicArgs, declared topics.Topic) error {

@@ -119,6 +119,19 @@ func (b *batch) next(r *Record) error {
 	return nil
 }
 
+// lastRecord decodes only the last record of a batch that has any.
+func (b batch) lastRecord() (r Record, ok bool) {
+	for range b.count - 1 {
+		length, data, ok := varint(b.records)
+		if !ok || length < 1 || length > int64(len(data)) {
+			return Record{}, false
+		}
+		b.records = data[length:]
+	}
+	err := b.next(&r)
+	return r, err == nil
+}
+
 // Header returns the value of the first header with the given key, or nil if there is none.
 func (r *Record) Header(key string) []byte {
 	n, data, _ := varint(r.headers)

@@ -3,12 +3,10 @@
 //
 // Every non-transactional record and every record of a committed transaction is delivered exactly once, in
 // order, from the starting offset. Leader changes, broker restarts, compaction gaps, transaction markers and
-// aborted transactions are handled transparently. Reading fails with an error if the offset is out of range, or
-// if the log was truncated below the consumed offset and then rewritten; the offset is never reset
-// automatically.
+// aborted transactions are handled transparently. If the log was truncated, or unread records have expired,
+// [Reader.Run] reports a [Break] and continues with the records that are provably new. [Range] fails instead.
 //
-// The package supports v2 record batches, which require Kafka 0.11 or later. Detecting a rewritten log requires
-// Kafka 2.7 or later.
+// The package supports v2 record batches, which require Kafka 0.11 or later.
 //
 // This package is not part of weir's public API.
 package fetch
@@ -23,16 +21,22 @@ import (
 // Chunk holds the records of one fetch response. Call Release when the records are no longer needed.
 type Chunk struct {
 	// From is the offset at which the chunk starts, and Next the offset at which the following chunk starts.
-	// Next is greater than From, but the range may contain no records.
+	// Unless there is a Break, Next is greater than From, but the range may contain no records.
 	From, Next int64
 	// LeaderEpoch is the leader epoch of the last record.
 	LeaderEpoch int32
-	memory      *buffer // holds the decompressed batches that have visible records
-	free        chan<- *buffer
+	// Trail includes this chunk. Only [Reader.Run] sets it and Break.
+	Trail  Trail
+	Break  *Break
+	memory *buffer // holds the decompressed batches that have visible records
+	free   chan<- *buffer
 }
 
 // Release returns the chunk's buffer for reuse. Its records must not be accessed afterward.
 func (c *Chunk) Release() {
+	if c.memory == nil {
+		return
+	}
 	select {
 	case c.free <- c.memory:
 	default: // the pool is full; leave the buffer to the garbage collector

@@ -23,7 +23,8 @@ const unknownStable = -1
 // Peek asks the partition leader for the next visible record in the offset range [from, until). An error means
 // that the result is unknown: an unreachable, slow or newly elected leader proves nothing about the log.
 func Peek(ctx context.Context, client sarama.Client, topic string, partition int32, from, until int64) (Backlog, error) {
-	r := NewReader(client, Position{topic, partition, from, noEpoch}, slog.New(slog.DiscardHandler))
+	place := Position{Topic: topic, Partition: partition, Next: from, LeaderEpoch: noEpoch}
+	r := NewReader(client, place, slog.New(slog.DiscardHandler))
 	defer r.disconnect()
 	for r.pos.Next < until {
 		found, known, err := r.peek(ctx, until)
@@ -37,7 +38,6 @@ func Peek(ctx context.Context, client sarama.Client, topic string, partition int
 // peek sends one fetch request. If the response has only invisible records, peek advances past them and returns
 // known as false.
 func (r *Reader) peek(ctx context.Context, until int64) (found Backlog, known bool, err error) {
-	r.stable = unknownStable
 	chunk, err := r.fetch(ctx)
 	if errors.Is(err, ErrOldFormat) { // the old format has no transactions, so every record is visible
 		return Backlog{Next: r.pos.Next}, true, nil

@@ -38,6 +38,9 @@ type OffsetError struct {
 	LogStart, LogEnd int64
 	// Diverged is true if the log was truncated at or before LogEnd and may have been rewritten from there.
 	Diverged bool
+	// epochEnded is true if the leader has reported that no record from LogEnd on has the epoch that was last read, or
+	// an older one. olderEpoch is true if it has no record of that epoch at all.
+	epochEnded, olderEpoch bool
 }
 
 func (e *OffsetError) Error() string {
@@ -60,6 +63,9 @@ type Position struct {
 	// negative if unknown.
 	Next        int64
 	LeaderEpoch int32
+	// TopicID and Trail identify the log that was read. Either may be empty.
+	TopicID string
+	Trail   Trail
 }
 
 // Reader consumes one partition. It uses a dedicated connection to the leader, because a broker processes only
@@ -68,6 +74,9 @@ type Reader struct {
 	client sarama.Client
 	pos    Position
 	log    *slog.Logger
+	// crosses is true if the reader continues after a break. checked is true once it has compared the current
+	// connection's log with its trail.
+	crosses, checked bool
 
 	unpacker        decompressor
 	free            chan *buffer
@@ -114,9 +123,10 @@ func (r *Reader) Unresponsive(now time.Time) time.Duration {
 }
 
 // Run sends chunks to out until ctx is canceled, in which case it returns ctx.Err(), or until it cannot
-// continue without losing records. Transient errors, such as a missing leader or a failed connection, are
+// continue, as after [ErrReplaced]. Transient errors, such as a missing leader or a failed connection, are
 // logged and retried indefinitely.
 func (r *Reader) Run(ctx context.Context, out chan<- Chunk) error {
+	r.crosses = true
 	return r.runUntil(ctx, out, math.MaxInt64)
 }
 
@@ -125,20 +135,16 @@ func (r *Reader) Run(ctx context.Context, out chan<- Chunk) error {
 func (r *Reader) runUntil(ctx context.Context, out chan<- Chunk, until int64) error {
 	defer r.disconnect()
 	for r.pos.Next < until {
-		chunk, err := r.fetch(ctx)
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
+		chunk, err := r.next(ctx)
 		if err != nil {
-			if err = r.recover(ctx, err); err != nil {
-				return err
-			}
-			continue
+			return err
 		}
-		r.recovered()
-		if chunk.Next == chunk.From {
+		if chunk.Next == chunk.From && chunk.Break == nil {
 			chunk.Release()
 			continue
+		}
+		if r.crosses && chunk.Break == nil {
+			chunk.Trail = r.pos.Trail.after(&chunk)
 		}
 		if err := r.deliver(ctx, out, chunk); err != nil {
 			return err
@@ -153,6 +159,7 @@ func (r *Reader) deliver(ctx context.Context, out chan<- Chunk, chunk Chunk) err
 	select {
 	case out <- chunk:
 		r.pos.Next, r.pos.LeaderEpoch = chunk.Next, chunk.LeaderEpoch
+		r.pos.Trail = chunk.Trail
 		r.resumed.Store(time.Now().UnixNano())
 		return nil
 	case <-ctx.Done():
@@ -160,8 +167,33 @@ func (r *Reader) deliver(ctx context.Context, out chan<- Chunk, chunk Chunk) err
 	}
 }
 
+// next returns the next chunk, which may be empty. It retries transient errors.
+func (r *Reader) next(ctx context.Context) (Chunk, error) {
+	for {
+		chunk, err := r.fetch(ctx)
+		gone := r.lastingOffsetError(err)
+		switch {
+		case r.crosses && (err == nil || gone != nil):
+			chunk, err = r.checkLog(ctx, chunk, gone)
+		case gone != nil:
+			return Chunk{}, gone
+		}
+		if ctx.Err() != nil {
+			return Chunk{}, ctx.Err()
+		}
+		if err == nil {
+			r.recovered()
+			return chunk, nil
+		}
+		if err := r.recover(ctx, err); err != nil {
+			return Chunk{}, err
+		}
+	}
+}
+
 // fetch sends one Fetch request to the leader.
 func (r *Reader) fetch(ctx context.Context) (Chunk, error) {
+	r.stable = unknownStable
 	if err := r.connect(ctx); err != nil {
 		return Chunk{}, err
 	}
@@ -211,7 +243,10 @@ func (r *Reader) read(resp response, memory *buffer) (Chunk, error) {
 	case resp.err != sarama.ErrNoError:
 		return Chunk{}, resp.err
 	case resp.diverges:
-		return Chunk{}, r.offsetError(resp.logStart, resp.divergedAt, true)
+		gone := r.offsetError(resp.logStart, resp.divergedAt, true)
+		gone.epochEnded = true
+		gone.olderEpoch = resp.divergedEpoch < r.pos.LeaderEpoch
+		return Chunk{}, gone
 	}
 	r.highWater.Store(resp.highWater)
 	r.lastResponse.Store(time.Now().UnixNano())
@@ -254,22 +289,14 @@ func (r *Reader) disconnect() {
 	if r.conn != nil {
 		r.conn.close()
 		r.conn = nil
+		r.checked = false
 	}
 }
 
 // recover returns err if it is fatal. Otherwise it logs the error, backs off and refreshes the leader metadata.
 func (r *Reader) recover(ctx context.Context, err error) error {
-	if errors.Is(err, ErrOldFormat) {
+	if errors.Is(err, ErrOldFormat) || errors.Is(err, ErrReplaced) {
 		return fmt.Errorf("topic %s partition %d: %w", r.pos.Topic, r.pos.Partition, err)
-	}
-	var gone *OffsetError
-	if errors.Is(err, sarama.ErrOffsetOutOfRange) {
-		gone = r.outOfRange()
-	}
-	if gone != nil || errors.As(err, &gone) {
-		if fatal := r.fatalOffsetError(gone); fatal != nil {
-			return fatal
-		}
 	}
 	r.disconnect()
 	r.failures++
@@ -308,17 +335,24 @@ func (r *Reader) outOfRange() *OffsetError {
 	return r.offsetError(start, end, start <= r.pos.Next && r.pos.Next <= end)
 }
 
-// fatalOffsetError returns offsetErr if it should stop the reader: immediately if records were deleted, and
-// otherwise once it has persisted for endGrace.
-func (r *Reader) fatalOffsetError(offsetErr *OffsetError) error {
-	if !offsetErr.Diverged && offsetErr.Offset < offsetErr.LogStart {
-		return offsetErr
+// lastingOffsetError returns an OffsetError if the error of a fetch shows that the position is invalid: immediately if
+// records were deleted or the leader reports where the epoch ends, and otherwise once it has persisted for endGrace.
+func (r *Reader) lastingOffsetError(err error) *OffsetError {
+	if err == nil {
+		return nil
+	}
+	gone, _ := errors.AsType[*OffsetError](err)
+	if errors.Is(err, sarama.ErrOffsetOutOfRange) {
+		gone = r.outOfRange()
+	}
+	if gone == nil || gone.epochEnded || gone.Offset < gone.LogStart {
+		return gone
 	}
 	if r.outOfRangeSince.IsZero() {
 		r.outOfRangeSince = time.Now()
 	}
 	if time.Since(r.outOfRangeSince) > endGrace {
-		return offsetErr
+		return gone
 	}
 	return nil
 }

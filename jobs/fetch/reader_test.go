@@ -12,7 +12,7 @@ import (
 )
 
 func newTestReader(next int64) *Reader {
-	return NewReader(nil, Position{"t", 3, next, 4}, slog.New(slog.DiscardHandler))
+	return NewReader(nil, Position{Topic: "t", Partition: 3, Next: next, LeaderEpoch: 4}, slog.New(slog.DiscardHandler))
 }
 
 func TestReader_HandlesFetchResponses(t *testing.T) {
@@ -39,17 +39,20 @@ func TestReader_ReportsTruncationAfterGracePeriod(t *testing.T) {
 	if !errors.As(err, &gone) || !gone.Diverged || gone.LogEnd != 7 {
 		t.Fatalf("got %v, want that the log was cut at 7", err)
 	}
-	if err := r.fatalOffsetError(gone); err != nil {
-		t.Errorf("gave up at once: %v", err)
+	if got := r.lastingOffsetError(gone); got != gone {
+		t.Errorf("the leader reports where the epoch ends: got %v, want the error at once", got)
+	}
+	beyond := &OffsetError{Offset: 10, LogEnd: 7}
+	if got := r.lastingOffsetError(beyond); got != nil {
+		t.Errorf("got %v at once, want a grace period", got)
 	}
 	r.outOfRangeSince = time.Now().Add(-endGrace - time.Second)
-	if err := r.fatalOffsetError(gone); !errors.Is(err, gone) {
-		t.Errorf("did not give up after %s: %v", endGrace, err)
+	if got := r.lastingOffsetError(beyond); got != beyond {
+		t.Errorf("after %s: got %v, want the error", endGrace, got)
 	}
 	r.recovered()
-	deleted := &OffsetError{Offset: 5, LogStart: 9}
-	if err := r.fatalOffsetError(deleted); err == nil {
-		t.Error("went on although records were deleted")
+	if r.lastingOffsetError(&OffsetError{Offset: 5, LogStart: 9}) == nil {
+		t.Error("got no error although records were deleted")
 	}
 }
 

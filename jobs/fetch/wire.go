@@ -54,7 +54,9 @@ type response struct {
 	// offset.
 	diverges   bool
 	divergedAt int64
-	records    []byte
+	// divergedEpoch is the epoch that ends at divergedAt. It is older than ours if the log does not have ours.
+	divergedEpoch int32
+	records       []byte
 	// old holds the messages from a broker older than 0.10, in which case records is empty.
 	old []*sarama.MessageBlock
 }
@@ -77,6 +79,7 @@ func partitionResponse(all *kmsg.FetchResponse, partition int32) response {
 			}
 			if d := p.DivergingEpoch; d.Epoch >= 0 {
 				found.diverges, found.divergedAt = true, d.EndOffset
+				found.divergedEpoch = d.Epoch
 			}
 		}
 	}

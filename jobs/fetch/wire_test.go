@@ -96,6 +96,7 @@ func TestParseResponse_AllVersions(t *testing.T) {
 		}
 		if version >= 12 {
 			want.diverges, want.divergedAt = true, 9
+			want.divergedEpoch = partition().DivergingEpoch.Epoch
 		}
 		frame := encodeResponse(version, partition())
 		got, err := parse(frame, version)

@@ -31,7 +31,7 @@ func committedOffsets(b *conn, groups batch) error {
 		g.Err = cmp.Or(g.Err, ErrorOf(r.ErrorCode))
 		for _, t := range r.Topics {
 			for _, p := range t.Partitions {
-				g.addCommit(t.Topic, p.Partition, p.ErrorCode, p.Offset, Unknown)
+				g.addCommit(t.Topic, p.Partition, p.ErrorCode, p.Offset, Unknown, p.Metadata)
 			}
 		}
 	}
@@ -47,7 +47,7 @@ func committedOffsetsOneByOne(b *conn, groups batch) error {
 		g.Err = cmp.Or(g.Err, ErrorOf(response.ErrorCode))
 		for _, t := range response.Topics {
 			for _, p := range t.Partitions {
-				g.addCommit(t.Topic, p.Partition, p.ErrorCode, p.Offset, Unknown)
+				g.addCommit(t.Topic, p.Partition, p.ErrorCode, p.Offset, Unknown, p.Metadata)
 			}
 		}
 	}
@@ -69,19 +69,23 @@ func shareOffsets(b *conn, groups batch) error {
 		g.Err = cmp.Or(g.Err, ErrorOf(r.ErrorCode))
 		for _, t := range r.Topics {
 			for _, p := range t.Partitions {
-				g.addCommit(t.Topic, p.Partition, p.ErrorCode, p.StartOffset, p.Lag)
+				g.addCommit(t.Topic, p.Partition, p.ErrorCode, p.StartOffset, p.Lag, nil)
 			}
 		}
 	}
 	return nil
 }
 
-func (g *Group) addCommit(topic string, id int32, code int16, offset, lag int64) {
+func (g *Group) addCommit(topic string, id int32, code int16, offset, lag int64, metadata *string) {
 	switch p, err := (rawrequest.Partition{Topic: topic, ID: id}), ErrorOf(code); {
 	case errors.Is(err, sarama.ErrUnknownTopicOrPartition): // the topic was deleted
 	case err != nil:
 		g.Err = cmp.Or(g.Err, fmt.Errorf("partition %s: %w", p, err))
 	case offset >= 0 || g.Type == Share: // a share group also lists the partitions that it has not fetched from yet
-		g.Partitions = append(g.Partitions, newPartition(p, max(offset, Unknown), lag))
+		committed := newPartition(p, max(offset, Unknown), lag)
+		if metadata != nil {
+			committed.Metadata = *metadata
+		}
+		g.Partitions = append(g.Partitions, committed)
 	}
 }

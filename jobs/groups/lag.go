@@ -22,6 +22,8 @@ type Partition struct {
 	rawrequest.Log
 	// Committed is the committed offset, or the start offset of a share group.
 	Committed int64
+	// Metadata is the text that was committed with the offset.
+	Metadata string
 	// Lag is the number of retained offsets that the group has yet to consume, up to the high watermark. Without a committed
 	// offset, that is all of them.
 	Lag int64

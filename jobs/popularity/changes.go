@@ -27,6 +27,9 @@ type changes struct {
 }
 
 func newChanges(p store.Position) changes {
+	if p.Breaks != nil && p.Published <= p.First { // the totals do not match any range of offsets
+		return changes{since: -1, from: unknownOffset, announced: p.Announced}
+	}
 	since := max(p.First, p.Published)
 	return changes{since: since, from: since, announced: p.Announced}
 }
@@ -96,6 +99,7 @@ func (l *Ledger) publish(partition int32) publication {
 			From: c.from, Pages: len(shard.sums), Changes: len(pages), Total: shard.total,
 			Grammar: shard.position.Grammar, GrammarFrom: shard.position.GrammarFrom, Writer: l.identity.Writer,
 			LeaderEpoch: shard.position.LeaderEpoch, Latest: shard.position.Latest, Rejected: shard.position.Rejected,
+			Breaks: shard.position.Breaks, Trail: shard.position.Trail,
 		},
 		names: shard.names,
 		pages: pages,

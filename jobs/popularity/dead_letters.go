@@ -109,7 +109,21 @@ func deadLetterKey(partition int32, offset int64) string {
 	return fmt.Sprintf("%d/%d", partition, offset)
 }
 
-const topicHeader = "weir-topic"
+const (
+	topicHeader     = "weir-topic"
+	timestampHeader = "weir-timestamp"
+)
+
+// letterID identifies a dead letter. The key is not enough, because a truncated log reuses offsets.
+type letterID struct{ key, timestamp string }
+
+func (o *publisher) idOf(d store.DeadLetter) letterID {
+	id := letterID{key: deadLetterKey(d.Partition, d.Offset)}
+	if !o.legacy {
+		id.timestamp = strconv.FormatInt(d.Time, 10)
+	}
+	return id
+}
 
 // deadLetterMessage converts a dead letter to a producer message.
 func (o *publisher) deadLetterMessage(d store.DeadLetter) *sarama.ProducerMessage {
@@ -126,7 +140,7 @@ func (o *publisher) deadLetterMessage(d store.DeadLetter) *sarama.ProducerMessag
 			header(topicHeader, o.inputTopic),
 			header("weir-partition", strconv.Itoa(int(d.Partition))),
 			header("weir-offset", strconv.FormatInt(d.Offset, 10)),
-			header("weir-timestamp", strconv.FormatInt(d.Time, 10)),
+			header(timestampHeader, strconv.FormatInt(d.Time, 10)),
 		},
 	}
 	if d.Size > len(d.Value) {
@@ -173,10 +187,10 @@ func (o *publisher) missing(ctx context.Context, letters []store.DeadLetter) ([]
 	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
 	defer cancel()
 	since := doubtful[0].Kept
-	arrived := map[string]bool{} // whether each searched key was found
+	arrived := map[letterID]bool{} // whether each searched dead letter was found
 	for _, d := range doubtful {
 		since = min(since, d.Kept)
-		arrived[deadLetterKey(d.Partition, d.Offset)] = false
+		arrived[o.idOf(d)] = false
 	}
 	since -= maxClockSkew.Milliseconds()
 	partitions, err := o.client.Partitions(o.deadLetterTopic)
@@ -184,18 +198,19 @@ func (o *publisher) missing(ctx context.Context, letters []store.DeadLetter) ([]
 		err = errors.Join(err, o.search(ctx, partition, since, arrived))
 	}
 	return slices.DeleteFunc(slices.Clone(letters), func(d store.DeadLetter) bool {
-		return arrived[deadLetterKey(d.Partition, d.Offset)]
+		return arrived[o.idOf(d)]
 	}), err
 }
 
 // search scans a partition from the timestamp since and marks the keys that it finds in arrived.
-func (o *publisher) search(ctx context.Context, partition int32, since int64, arrived map[string]bool) error {
+func (o *publisher) search(ctx context.Context, partition int32, since int64, arrived map[letterID]bool) error {
 	if o.legacy {
 		since = sarama.OffsetOldest // legacy brokers cannot look up offsets by timestamp
 	}
 	return o.read(ctx, o.deadLetterTopic, partition, since, func(r *fetch.Record) {
-		if _, ours := arrived[string(r.Key)]; ours && topicOf(r) == o.inputTopic {
-			arrived[string(r.Key)] = true
+		id := letterID{string(r.Key), string(r.Header(timestampHeader))}
+		if _, ours := arrived[id]; ours && topicOf(r) == o.inputTopic {
+			arrived[id] = true
 		}
 	})
 }

@@ -15,7 +15,9 @@ import (
 	"github.com/IBM/sarama"
 	"golang.org/x/sync/errgroup"
 
+	"weir/jobs/popularity/request"
 	"weir/jobs/popularity/snapshot"
+	"weir/jobs/popularity/snapshotlog"
 	"weir/jobs/popularity/store"
 )
 
@@ -33,12 +35,13 @@ type engine struct {
 	log       *slog.Logger
 	stdout    io.Writer
 
+	topicID     string  // empty if the brokers report none
 	partitions  []int32 // all partitions of the input topic
 	followers   map[int32]*follower
 	tops        *delivery[snapshot.Top]
 	snapshots   *delivery[[]publication]
 	deadLetters *delivery[struct{}]
-	mirror      *delivery[map[int32]int64]
+	mirror      *delivery[map[int32]store.Position]
 	acked       ackedOffsets
 	// stopTombstones cancels the tombstone cleanup. It is nil if no cleanup is running.
 	stopTombstones atomic.Pointer[context.CancelFunc]
@@ -49,7 +52,9 @@ type engine struct {
 	others         remotePartitions
 	writers        *writerWatch
 	// publishFrom is [startup.publishFrom].
-	publishFrom map[int32]int64
+	publishFrom snapshotlog.Markers
+	// breaks holds the latest break of each owned partition that has had one.
+	breaks atomic.Pointer[[]snapshot.Break]
 	// delivering tracks the running delivery goroutines.
 	delivering sync.WaitGroup
 }
@@ -72,6 +77,9 @@ func newEngine(s Settings, partitions []int32, client sarama.Client, l *Ledger, 
 
 // publish sends the publications and records their end offsets.
 func (e *engine) publish(ctx context.Context, all []publication) error {
+	if err := e.writers.checkBeforePublishing(ctx); err != nil {
+		return err
+	}
 	if err := e.tombstonesOnce(ctx, all); err != nil {
 		return err
 	}
@@ -102,6 +110,7 @@ func (e *engine) run(ctx context.Context, progress *Progress) error {
 		failed = e.tick(readingCtx, time.Now())
 	}
 	if failed == nil {
+		e.log.Info(request.Running, "topic", e.settings.Topic)
 		topic := make(chan []int32)
 		reading.Go(func() error { return e.watch(readingCtx, topic) })
 		reading.Go(func() error { return e.watchOthers(readingCtx) })
@@ -117,7 +126,10 @@ func (e *engine) run(ctx context.Context, progress *Progress) error {
 	case failed != nil:
 		return nil // canceled mid-operation; the next run rereads the uncommitted records
 	}
-	return e.finish(context.WithoutCancel(ctx))
+	if err := e.finish(context.WithoutCancel(ctx)); !errors.Is(err, errRewound) {
+		return err
+	}
+	return nil // the next run publishes the totals
 }
 
 // deleteMetrics removes the metrics of all owned partitions, because other instances may take them over.
@@ -188,7 +200,7 @@ func (e *engine) tick(ctx context.Context, now time.Time) error {
 	if e.ledger.waiting.Load() > 0 {
 		e.deadLetters.offer(struct{}{})
 	}
-	e.mirror.offer(e.offsets())
+	e.mirror.offer(e.positions())
 	e.warnIfSlow(time.Since(now))
 	return nil
 }
@@ -235,6 +247,9 @@ func (e *engine) commit(ctx context.Context) error {
 	for partition, f := range e.followers {
 		e.meters.partition(partition, e.ledger.Position(partition).Next, f.reader.HighWater())
 	}
+	if err := e.reportBreaks(done); err != nil {
+		return err
+	}
 	e.lastTick.Store(time.Now().UnixNano())
 	return nil
 }
@@ -270,7 +285,9 @@ func (e *engine) publications() (all []publication) {
 // catchingUp reports whether the published totals are ahead of the state. They stay in the topic until then, because the records in
 // between could still expire.
 func (e *engine) catchingUp() bool {
-	return slices.ContainsFunc(e.ledger.Partitions(), func(p int32) bool { return e.ledger.Position(p).Next < e.publishFrom[p] })
+	return slices.ContainsFunc(e.ledger.Partitions(), func(p int32) bool {
+		return isAhead(e.publishFrom[p], e.ledger.Position(p))
+	})
 }
 
 // shared returns the store as a Ranker if other instances own some of the partitions. Only the store then has
@@ -288,6 +305,14 @@ func (e *engine) top(ctx context.Context) ([]Ranked, map[int32]int64, error) {
 	}
 	top, err := e.ledger.Top(s.Top, s.Weights, s.Window)
 	return top, e.offsets(), err
+}
+
+func (e *engine) positions() map[int32]store.Position {
+	all := map[int32]store.Position{}
+	for _, partition := range e.ledger.Partitions() {
+		all[partition] = e.ledger.Position(partition)
+	}
+	return all
 }
 
 func (e *engine) offsets() map[int32]int64 {
@@ -309,7 +334,7 @@ func (e *engine) finish(ctx context.Context) error {
 	delivered := e.snapshots.flush(ctx, e.publications())
 	delivered = e.tops.flush(ctx, top) && delivered
 	delivered = e.deadLetters.flush(ctx, struct{}{}) && delivered
-	delivered = e.mirror.flush(ctx, e.offsets()) && delivered
+	delivered = e.mirror.flush(ctx, e.positions()) && delivered
 	if !delivered {
 		e.log.Warn("timed out publishing the final commit; it is stored and will be published by the next run", "waited", stopTimeout)
 	}

@@ -139,11 +139,12 @@ func (f *fence) send(ctx context.Context, partition, to int32, messages batch) (
 	}
 	for len(messages) > 0 && err == nil {
 		var records []*sarama.Record
+		unsent := messages
 		if records, err = recordsOf(&messages); err == nil {
 			err = ctx.Err()
 		}
 		if err == nil {
-			err = f.produce(i, to, records)
+			err = f.produce(i, to, records, unsent[:len(records)])
 		}
 	}
 	if err != nil {
@@ -177,8 +178,9 @@ func recordsOf(messages *batch) (records []*sarama.Record, err error) {
 	return records, nil
 }
 
-// produce sends one batch and waits for all in-sync replicas to acknowledge it.
-func (f *fence) produce(i *identity, to int32, records []*sarama.Record) error {
+// produce sends one batch and waits for all in-sync replicas to acknowledge it. Like sarama's producer, it then sets
+// the partition and the offset of the messages that the records came from.
+func (f *fence) produce(i *identity, to int32, records []*sarama.Record, messages batch) error {
 	leader, err := f.client.Leader(f.topic, to)
 	if err != nil {
 		return fmt.Errorf("find partition leader: %w", err)
@@ -201,6 +203,10 @@ func (f *fence) produce(i *identity, to int32, records []*sarama.Record) error {
 		return sarama.ErrIncompleteResponse
 	case !errors.Is(block.Err, sarama.ErrNoError):
 		return block.Err
+	}
+	for n, m := range messages {
+		m.Partition = to
+		m.Offset = block.Offset + int64(n)
 	}
 	i.sequence = int32((int64(i.sequence) + int64(len(records))) & math.MaxInt32) // sequence numbers wrap around
 	return nil

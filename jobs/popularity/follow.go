@@ -46,6 +46,10 @@ func (e *engine) rebalance(ctx context.Context, reading *errgroup.Group, progres
 		e.updateOthers()
 		return nil
 	}
+	if isRewound(taken, e.ledger.identity) {
+		return errRewound
+	}
+	e.writers.confirm(taken)
 	started := time.Now()
 	reporting, stop := context.WithCancel(ctx)
 	defer stop()
@@ -122,12 +126,13 @@ func (e *engine) awaitDeliveries(ctx context.Context) {
 func (e *engine) follow(ctx context.Context, reading *errgroup.Group, partition int32) {
 	shard := e.ledger.Shard(partition)
 	own, stop := context.WithCancel(ctx)
-	f := &follower{fetch.NewReader(e.client, shard.fetchPosition(e.settings.Topic), e.log), stop, make(chan struct{})}
+	from := readPosition(e.settings.Topic, e.topicID, partition, shard.position)
+	f := &follower{fetch.NewReader(e.client, from, e.log), stop, make(chan struct{})}
 	e.followers[partition] = f
 	chunks := make(chan fetch.Chunk, 1) // prefetch one chunk while the previous one is counted
 	reading.Go(func() error {
 		defer close(chunks)
-		return unlessStopped(ctx, readError(f.reader.Run(own, chunks)))
+		return unlessStopped(ctx, e.readError(f.reader.Run(own, chunks)))
 	})
 	reading.Go(func() error {
 		defer close(f.done)
@@ -150,12 +155,10 @@ func countAll(ctx context.Context, shard *Shard, chunks <-chan fetch.Chunk) erro
 	return nil
 }
 
-// readError wraps a *fetch.OffsetError in a *RefusalError with recovery advice. Other errors are returned
-// unchanged.
-func readError(err error) error {
-	var gone *fetch.OffsetError
-	if errors.As(err, &gone) {
-		return &RefusalError{err.Error(), request.RebuildAdvice}
+// readError converts fetch.ErrReplaced to a *RefusalError. Other errors are returned unchanged.
+func (e *engine) readError(err error) error {
+	if errors.Is(err, fetch.ErrReplaced) {
+		return replacedError(e.settings.Topic)
 	}
 	return err
 }
@@ -180,6 +183,10 @@ func (e *engine) watch(ctx context.Context, partitions chan<- []int32) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-ticker.C:
+		}
+		// An update that did not restart the job must not let it take over later.
+		if err := request.Done(".", request.TakeOver); err != nil {
+			return err
 		}
 		topic, err := kafkaclient.Describe(e.client, e.settings.Topic)
 		if err != nil {

@@ -9,6 +9,8 @@ import (
 	"github.com/IBM/sarama"
 
 	"weir/jobs/kafkaclient"
+	"weir/jobs/popularity/request"
+	"weir/jobs/popularity/store"
 )
 
 // group reads and commits the offsets of a consumer group. The calculator does not join the group. It mirrors
@@ -19,9 +21,17 @@ type group struct {
 	topic  string
 }
 
-// mirror commits the given offsets to the group. They may lag behind the stored positions but are never ahead
-// of them.
-func (g group) mirror(_ context.Context, next map[int32]int64) error {
+// commitMetadata returns the metadata of a position's committed offset.
+func commitMetadata(p store.Position) string {
+	if p.Breaks == nil {
+		return ""
+	}
+	return fmt.Sprint(request.BreakPrefix, time.UnixMilli(p.Breaks.Last().Time).Unix())
+}
+
+// mirror commits the given positions to the group. They may lag behind the stored positions, and are ahead of them
+// only after a truncation.
+func (g group) mirror(_ context.Context, positions map[int32]store.Position) error {
 	coordinator, err := g.client.Coordinator(g.name)
 	if err != nil {
 		return fmt.Errorf("find coordinator for group %s: %w", g.name, err)
@@ -32,8 +42,8 @@ func (g group) mirror(_ context.Context, next map[int32]int64) error {
 		ConsumerGroupGeneration: sarama.GroupGenerationUndefined,
 		RetentionTime:           -1, // use the broker's default retention
 	}
-	for partition, offset := range next {
-		request.AddBlock(g.topic, partition, offset, sarama.ReceiveTime, "")
+	for partition, p := range positions {
+		request.AddBlock(g.topic, partition, p.Next, sarama.ReceiveTime, commitMetadata(p))
 	}
 	response, err := coordinator.CommitOffset(request)
 	if err != nil {

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"weir/jobs/behavior"
+	"weir/jobs/popularity/snapshot"
 	"weir/jobs/popularity/store"
 )
 
@@ -163,6 +164,7 @@ type Committed struct {
 	// Future counts the records whose timestamps were too far ahead of the clock.
 	Future int64
 	Bad    map[behavior.Reason]int64
+	Breaks []snapshot.Break
 }
 
 // Commit persists everything counted so far in one atomic write. The ledger must not be used after Commit
@@ -186,6 +188,10 @@ func (l *Ledger) Commit(ctx context.Context) (Committed, error) {
 		}
 		done.Records += d.records
 		done.Future += d.future
+		if len(d.breaks) > 0 {
+			all := shard.position.Breaks.All()
+			done.Breaks = append(done.Breaks, all[max(0, len(all)-len(d.breaks)):]...)
+		}
 		for _, letter := range d.letters {
 			done.Bad[letter.Reason]++
 		}
@@ -226,6 +232,10 @@ func (l *Ledger) merge(change store.Commit, shard *Shard, d *delta) error {
 	l.waiting.Add(int64(len(d.letters)))
 	l.waitingBytes.Add(d.letterBytes)
 	p := &shard.position
+	for _, b := range d.breaks {
+		p.Cross(b, l.identity.Published())
+	}
+	p.Trail = d.trail.String()
 	p.Next, p.LeaderEpoch, p.Latest = d.next, d.leaderEpoch, d.latest
 	p.Rejected += int64(len(d.letters))
 	p.Pages = int64(len(shard.sums))

@@ -35,6 +35,9 @@ func TestCommandLine_InvalidUsageExitsWithCode2(t *testing.T) {
 		{"an external address without an access mode", "--http-address :9480", "set --http-access to token or public"},
 		{"an invalid access mode", "--http-address :9480 --http-access all", "must be public or token"},
 		{"an HTTP address without a port", "--http-address here --http-access public", "expected host:port"},
+		{"a position without a choice", "--from latest", "--from requires"},
+		{"an invalid position", "--rebuild --from yesterday", "expected earliest, latest"},
+		{"both choices", "--rebuild --keep-totals", "cannot be combined"},
 		{"an argument", "here", "unexpected argument"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

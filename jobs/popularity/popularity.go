@@ -14,16 +14,32 @@
 // from the beginning. On SIGTERM the calculator commits, prints and publishes its results, and exits with code
 // 0. If the disk is full or fails, the process exits and resumes from its last commit when restarted.
 //
+// # Breaks in the input
+//
+// If uncounted records have expired, the calculator continues at the log's start. If the log was truncated, it
+// continues at the first offset whose record is provably new, and publishes all totals under a new state ID. In
+// both cases the totals stay, and the state and the markers record the break with the offsets that may be uncounted.
+//
+// A record is provably new if the leader reports that the last counted epoch ends before it, if it follows a counted
+// record that has changed, or if its timestamp is later than every counted timestamp. The state keeps checksums
+// of 20 records for this, so a truncation is also found if the leader epoch has not changed. A visit that its sender
+// sends again is a new record, and counts again. A dead letter can then have the same key as an earlier one.
+//
+// The calculator also reads back its snapshot topic, and publishes its totals again if that has lost any.
+//
 // # Resuming from the snapshot topic
 //
-// A calculator without a state takes the totals from its snapshot topic. They must belong to the same input topic and add up to
-// their markers, and the records after the markers must still be retained. Totals by minute and hour are recounted from the
+// A calculator without a state takes the totals from its snapshot topic. They must belong to the same input topic and
+// add up to their markers. If a publication was interrupted and its records are gone, its pages are taken as they
+// are, and its offsets are recorded as a break. Totals by minute and hour are recounted from the
 // retained records, and a view that may omit expired visits says so. Dead letters that the lost state had not sent yet are lost.
 //
-// An older state, such as a backup, recounts up to the published totals and then replaces them. If those records have expired, it
-// takes the published totals instead.
+// An older state, such as a backup, recounts up to the published totals and then replaces them. If those records are
+// gone, it takes the published totals instead. It is fenced if the state ID or the writer has changed since.
 //
-// The first marker of a resumed state fences the previous calculator, which exits. A calculator that cannot be fenced, such as an older
+// The first marker of a resumed state fences the previous calculator, which exits. It stays fenced until an
+// update installs or changes its job, or until a rebuild or --take-over.
+// A calculator that cannot be fenced, such as an older
 // version, must be stopped first. Its writes are detected, and all totals are published again after it has stopped.
 //
 // # Fatal errors
@@ -32,10 +48,11 @@
 //
 //   - The state is missing, and the snapshot topic cannot prove the totals. Use --rebuild to recount the records
 //     that the input topic still holds.
-//   - A calculator with another state is publishing to the snapshot topic.
-//   - The next offset is out of range, or the log was truncated below the counted offset (detected with Kafka
-//     2.7 and later).
-//   - The state belongs to another topic or to a deleted topic of the same name, or has an older format.
+//   - A calculator with another state is publishing to the snapshot topic, or has fenced this one.
+//   - The state or the published totals belong to another topic, or to a deleted topic of the same name. Use
+//     --keep-totals with --from, or --rebuild. Before Kafka 2.8, topics have no IDs, so this includes a truncated log
+//     in which no counted record is recognized.
+//   - The state has an older format.
 //   - The files of the state are damaged. Use --from-snapshots to replace them.
 //   - Another process is using the state directory.
 //   - A total overflows.
@@ -189,8 +206,7 @@ type calculator struct {
 func (c *calculator) count(ctx context.Context) (err error) {
 	c.engine.Store(nil)
 	c.progress.Store(new(Progress))
-	c.settings.Rebuild = c.settings.Rebuild || request.Pending(".", request.Rebuild)
-	c.settings.FromSnapshots = c.settings.FromSnapshots || request.Pending(".", request.FromSnapshots)
+	c.settings.addRequests()
 	s := c.settings
 	topic, err := kafkaclient.AwaitDescription(ctx, c.client, s.Topic)
 	if err != nil {
@@ -204,10 +220,13 @@ func (c *calculator) count(ctx context.Context) (err error) {
 	start := &startup{settings: s, input: topic, snapshots: snapshots, group: g, log: c.log, open: c.open}
 	defer func() { err = errors.Join(err, start.close(ctx)) }()
 	if err = start.run(ctx); err == nil || errors.As(err, new(*RefusalError)) { // a refused request must not block the existing state
-		c.settings.Rebuild, c.settings.FromSnapshots = false, false // do not rebuild again when starting over
-		err = errors.Join(err, request.Done(".", request.Rebuild), request.Done(".", request.FromSnapshots))
+		err = errors.Join(err, c.settings.clearRequests())
 	}
 	if err != nil {
+		return err
+	}
+	c.settings.TakeOver = false
+	if err := request.Done(".", request.TakeOver); err != nil {
 		return err
 	}
 	out, err := awaitPublisher(ctx, s)
@@ -215,6 +234,7 @@ func (c *calculator) count(ctx context.Context) (err error) {
 		return err
 	}
 	writers := start.newWriterWatch()
+	out.acknowledged = writers.expect
 	if !s.Version.IsLegacy() {
 		out.fence = newFence(c.client, s.SnapshotTopic, writers, c.log)
 	}
@@ -222,6 +242,7 @@ func (c *calculator) count(ctx context.Context) (err error) {
 	ledger.hidden = s.Hidden
 	e := newEngine(s, topic.Partitions, c.client, ledger, out, g, c.meters, c.stdout, c.log)
 	e.writers, e.publishFrom = writers, start.publishFrom
+	e.topicID = topic.ID
 	defer func() {
 		closed, closeErr := callWithTimeout(closeTimeout, e.close)
 		if !closed {

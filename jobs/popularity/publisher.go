@@ -31,6 +31,8 @@ type publisher struct {
 	verified map[int32]bool
 	// fence is nil if the brokers do not support fencing.
 	fence *fence
+	// acknowledged, unless it is nil, receives the place and the checksum of each published marker.
+	acknowledged func(place, uint32)
 }
 
 // newPublisher connects to the cluster. The producer is idempotent, so sarama's internal retries neither
@@ -141,16 +143,29 @@ func (o *publisher) publishTop(top snapshot.Top) error {
 
 // publish sends the publications to the snapshot topic.
 func (o *publisher) publish(ctx context.Context, all []publication) error {
-	var waiting batch
+	var waiting, markers batch
 	for _, p := range all {
+		var last *sarama.ProducerMessage
 		err := p.messages(func(key string, value []byte) error {
-			return o.add(ctx, &waiting, p.marker.Partition, key, value)
+			last = o.message(p.marker.Partition, key, value)
+			return o.add(ctx, &waiting, last)
 		})
 		if err != nil {
 			return err
 		}
+		markers = append(markers, last)
 	}
-	return o.sendFenced(ctx, waiting)
+	if err := o.sendFenced(ctx, waiting); err != nil {
+		return err
+	}
+	if o.acknowledged == nil {
+		return nil
+	}
+	for _, m := range markers {
+		key, value := m.Key.(sarama.StringEncoder), m.Value.(sarama.ByteEncoder)
+		o.acknowledged(place{m.Partition, m.Offset}, checksum([]byte(key), value))
+	}
+	return nil
 }
 
 // sendFenced sends snapshot messages so that no message from a previous owner of their input partitions can be
@@ -191,8 +206,8 @@ func (o *publisher) sendPartition(ctx context.Context, partition, to int32, msgs
 type batch []*sarama.ProducerMessage
 
 // add appends a message to b and flushes b when it is full.
-func (o *publisher) add(ctx context.Context, b *batch, partition int32, key string, value []byte) error {
-	*b = append(*b, o.message(partition, key, value))
+func (o *publisher) add(ctx context.Context, b *batch, m *sarama.ProducerMessage) error {
+	*b = append(*b, m)
 	if len(*b) < sendBatch {
 		return nil
 	}

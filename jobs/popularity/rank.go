@@ -66,6 +66,7 @@ func (l *Ledger) kept() (k store.Kept) {
 			Latest: shard.position.Latest, MinutesFrom: shard.seriesFor(store.Minute).from,
 			QuartersFrom: shard.seriesFor(store.Quarter).from, HoursFrom: shard.seriesFor(store.Hour).from,
 			IncompleteUntil: shard.position.IncompleteUntil, Rejected: shard.position.Rejected,
+			Breaks: shard.position.Breaks,
 		})
 	}
 	return k

@@ -46,12 +46,20 @@ func (c compacted) publish(t *testing.T, l *Ledger, atMost int) {
 
 // retained returns a log of values that begins at start. Each offset is a minute later than the previous one.
 func retained(start int64, values ...string) inputLog {
-	return inputLog{start, int64(len(values)), func(from, until int64, visit func(*fetch.Record)) error {
+	in := inputLog{start: start, end: int64(len(values))}
+	in.check = func(p store.Position) (fetch.Chunk, error) {
+		if p.Next < start {
+			return fetch.Chunk{From: p.Next, Next: start, Break: &fetch.Break{Intact: p.Next}}, nil
+		}
+		return fetch.Chunk{}, nil
+	}
+	in.read = func(from, until int64, visit func(*fetch.Record)) error {
 		for offset := max(from, start); offset < until; offset++ {
 			visit(&fetch.Record{Offset: offset, Time: (offset + 1) * 60_000, Value: []byte(values[offset])})
 		}
 		return nil
-	}}
+	}
+	return in
 }
 
 func (c compacted) resume(t *testing.T, in inputLog) *Ledger {
@@ -136,6 +144,27 @@ func TestResume_CompletesInterruptedRepublication(t *testing.T) {
 	}
 }
 
+func TestResume_KeepsUnfinishedPublicationWhoseRecordsAreGone(t *testing.T) {
+	const a = "a|1|0|0"
+	for _, c := range []struct {
+		name string
+		in   inputLog
+		want string
+	}{
+		{"expired", retained(3, a, a, a, a, a), "offsets 2 to 3 of partition 0 expired uncounted"},
+		{"truncated", retained(0, a, a, a), "continued at offset 4; offsets 2 to 3 may be uncounted"},
+		{"rewritten", retained(0, a, a, "b|1|0|0", a, a), "continued at offset 4; offsets 2 to 3 may be uncounted"},
+	} {
+		topic := releasedTopic()
+		topic.Pages[0]["a"] = snapshot.Page{State: "s", Next: 4, Sums: behavior.Sums{N: 4, Clicks: 4}}
+		l := topic.resume(t, c.in)
+		p := l.Position(0)
+		if got := pagesOf(l, 0)["a"].N; got != 4 || p.Next != 4 || !strings.Contains(p.Breaks.Last().String(), c.want) {
+			t.Errorf("%s: got %d visits at %d after %v, want 4 at 4 after %q", c.name, got, p.Next, p.Breaks, c.want)
+		}
+	}
+}
+
 func TestResume_RebuildsTimeViews(t *testing.T) {
 	for start := range int64(2) {
 		l := releasedTopic().resume(t, retained(start, "a|1|0|0", "a|1|0|0"))
@@ -151,9 +180,7 @@ func TestResume_RefusesUnprovenTotals(t *testing.T) {
 		"1 pages add up": func(c compacted, _ *inputLog) {
 			c.Pages[0]["a"] = snapshot.Page{Next: 1, Sums: behavior.Sums{N: 1, Clicks: 1}}
 		},
-		"no marker":      func(c compacted, _ *inputLog) { clear(c.Markers) },
-		"were deleted":   func(_ compacted, in *inputLog) { in.start, in.end = 3, 3 },
-		"beyond the log": func(_ compacted, in *inputLog) { in.end = 1 },
+		"no marker": func(c compacted, _ *inputLog) { clear(c.Markers) },
 	} {
 		topic, in := releasedTopic(), retained(1, "a|1|0|0", "a|1|0|0")
 		damage(topic, &in)

@@ -58,6 +58,12 @@ type Settings struct {
 	Rebuild bool
 	// FromSnapshots replaces the existing state with the published totals. It takes precedence over Rebuild.
 	FromSnapshots bool
+	// KeepTotals publishes all totals again. With From, it continues them in a topic that they do not belong to.
+	KeepTotals bool
+	// From is where Rebuild or KeepTotals starts counting; see [request.ParseFrom].
+	From string
+	// TakeOver lets a fenced state publish again.
+	TakeOver bool
 	// Hidden selects the pages that rankings omit.
 	Hidden store.Hidden
 }
@@ -93,6 +99,9 @@ func (s *Settings) flags(f *program.Flags) (check func() error) {
 	frames := f.String("embed-in", "", "space-separated `origins` that may embed /embed in a frame, such as https://forum.example")
 	f.BoolVar(&s.Rebuild, "rebuild", false, "replace the existing state and recount from the start of the log; for one-off runs only, not for unit files")
 	f.BoolVar(&s.FromSnapshots, "from-snapshots", false, "replace the existing state with the totals in the snapshot topic; for one-off runs only")
+	f.BoolVar(&s.KeepTotals, "keep-totals", false, "keep the totals and publish them again; with --from, continue them in a new or restored topic; for one-off runs only")
+	f.StringVar(&s.From, "from", "", "`position` from which --rebuild or --keep-totals counts: earliest, latest, or a time such as 2026-11-20T08:00:00Z")
+	f.BoolVar(&s.TakeOver, "take-over", false, "publish again although another calculator has fenced this one; for one-off runs only")
 	return func() (err error) {
 		if s.Hidden, err = store.ParseHidden(*hide); err != nil {
 			return fmt.Errorf("invalid --hide %q: %w", *hide, err)
@@ -163,6 +172,13 @@ func (s *Settings) check() error {
 		return fmt.Errorf("invalid --interval %s: must be at least %s", s.Interval, minInterval)
 	case s.Top < 1:
 		return fmt.Errorf("invalid --top %d: must be at least 1", s.Top)
+	case s.KeepTotals && (s.Rebuild || s.FromSnapshots):
+		return errors.New("--keep-totals cannot be combined with --rebuild or --from-snapshots")
+	case s.From != "" && !s.KeepTotals && !s.Rebuild:
+		return errors.New("--from requires --keep-totals or --rebuild")
+	}
+	if _, err := request.ParseFrom(s.From); err != nil {
+		return err
 	}
 	return errors.Join(s.Retention.check(s.Window), s.checkHTTP())
 }
@@ -187,4 +203,30 @@ func (s *Settings) requiredTopics() []kafkaclient.RequiredTopic {
 		{Topic: s.SnapshotTopic, Options: compacted},
 		{Topic: s.DeadLetterTopic, Options: compacted},
 	}
+}
+
+// addRequests applies the requests in the working directory.
+func (s *Settings) addRequests() {
+	if from, pending := request.Read(".", request.Rebuild); pending {
+		s.Rebuild = true
+		s.From = from
+	}
+	if from, pending := request.Read(".", request.KeepTotals); pending {
+		s.KeepTotals = true
+		s.From = from
+	}
+	s.FromSnapshots = s.FromSnapshots || request.Pending(".", request.FromSnapshots)
+	s.TakeOver = s.TakeOver || request.Pending(".", request.TakeOver)
+}
+
+// clearRequests keeps the requests for a rebuild from being applied again when the calculator starts over.
+func (s *Settings) clearRequests() (err error) {
+	s.Rebuild = false
+	s.FromSnapshots = false
+	s.KeepTotals = false
+	s.From = ""
+	for _, name := range request.Rebuilds() {
+		err = errors.Join(err, request.Done(".", name))
+	}
+	return err
 }

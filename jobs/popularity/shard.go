@@ -12,6 +12,7 @@ import (
 
 	"weir/jobs/behavior"
 	"weir/jobs/fetch"
+	"weir/jobs/popularity/snapshot"
 	"weir/jobs/popularity/store"
 )
 
@@ -59,6 +60,8 @@ type Shard struct {
 	// arrived is when the current chunk was received, in Unix milliseconds.
 	arrived int64
 	pending messageBatch
+	// grammarFrom is position.GrammarFrom, including the uncommitted breaks.
+	grammarFrom int64
 
 	mu    sync.Mutex
 	index *index
@@ -89,6 +92,8 @@ type delta struct {
 	records int64 // number of records, including invalid ones
 	// leaderEpoch is the leader epoch of the record before next.
 	leaderEpoch int32
+	trail       fetch.Trail
+	breaks      []snapshot.Break
 	// latest is the latest event time seen in this or any earlier delta.
 	latest int64
 	// floor is the oldest retained bucket. Older messages go to noBucket.
@@ -116,6 +121,7 @@ func (d *delta) reset(next, latest int64, floor int32) {
 	d.letters, d.letterBytes = d.letters[:0], 0
 	d.next, d.latest, d.floor = next, latest, floor
 	d.records, d.future = 0, 0
+	d.breaks = nil
 	d.taken = make(chan struct{})
 }
 
@@ -125,7 +131,7 @@ func newShard(partition int32, position store.Position, keep Retention, now func
 	}
 	s := &Shard{
 		partition: partition, position: position, storedPublished: position.Published, announced: position.Announced,
-		index: newIndex(position.Pages), changes: newChanges(position),
+		index: newIndex(position.Pages), changes: newChanges(position), grammarFrom: position.GrammarFrom,
 		series: []*series{
 			newSeries(store.Minute, keep.Minutes, position.MinutesFrom),
 			newSeries(store.Quarter, keep.Quarters, position.Quarters()),
@@ -178,6 +184,7 @@ func (s *Shard) load(ctx context.Context, from store.Store, progress *Progress) 
 		if loaded == pages {
 			return fmt.Errorf("partition %d: %w: found more than the expected %d pages", s.partition, store.ErrCorrupt, pages)
 		}
+		changed = min(changed, s.position.Next) // the log may have been truncated since
 		s.sums[loaded], s.changed[loaded] = sums, changed
 		s.changes.load(loaded, sums, changed, s.position)
 		progress.page()
@@ -256,15 +263,6 @@ func (s *Shard) store(change store.Commit) error {
 	return nil
 }
 
-// fetchPosition returns the position from which to resume consuming.
-func (s *Shard) fetchPosition(topic string) fetch.Position {
-	p := fetch.Position{Topic: topic, Partition: s.partition, Next: s.position.Next, LeaderEpoch: s.position.LeaderEpoch}
-	if p.Next == s.position.First { // no record has been consumed yet
-		p.LeaderEpoch = -1
-	}
-	return p
-}
-
 // Apply counts a chunk, which must start where the previous one ended. A gap or an overlap is an error, because
 // it would corrupt the totals.
 func (s *Shard) Apply(chunk fetch.Chunk) error {
@@ -281,6 +279,11 @@ func (s *Shard) Apply(chunk fetch.Chunk) error {
 		return fmt.Errorf("partition %d, offsets %d to %d: %w", s.partition, chunk.From, chunk.Next, err)
 	}
 	s.delta.next, s.delta.leaderEpoch = chunk.Next, chunk.LeaderEpoch
+	s.delta.trail = chunk.Trail
+	if chunk.Break != nil {
+		s.delta.breaks = append(s.delta.breaks, breakOf(s.partition, chunk, s.now()))
+		s.grammarFrom = min(s.grammarFrom, chunk.Next)
+	}
 	return nil
 }
 
@@ -310,7 +313,7 @@ func (s *Shard) parseRecord(record *fetch.Record) error {
 		return nil
 	}
 	s.delta.records++
-	message, err := parserAt(record.Offset, s.position.GrammarFrom)(record.Value)
+	message, err := parserAt(record.Offset, s.grammarFrom)(record.Value)
 	if err != nil {
 		return s.addDeadLetter(record, err)
 	}
@@ -416,7 +419,8 @@ func (s *Shard) take(lettersAllowed bool) (*delta, names) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	d := s.delta
-	if s.broken || d.next == s.position.Next || len(d.letters) > 0 && !lettersAllowed {
+	unchanged := d.next == s.position.Next && len(d.breaks) == 0
+	if s.broken || unchanged || (len(d.letters) > 0 && !lettersAllowed) {
 		return nil, names{}
 	}
 	s.spare.reset(d.next, d.latest, s.floor())

@@ -9,8 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/IBM/sarama"
-
 	"weir/jobs/kafkaclient"
 	"weir/jobs/popularity/request"
 	"weir/jobs/popularity/snapshot"
@@ -40,8 +38,10 @@ type startup struct {
 	// markers holds the snapshot topic's last markers before the offsets in ends. Both are nil if the topic could not be read.
 	markers snapshotlog.Markers
 	ends    snapshotlog.Offsets
-	// publishFrom holds the offsets that an older state must reach before it replaces the published totals.
-	publishFrom map[int32]int64
+	// last holds the topic's last records from just before the markers were read.
+	last expectedRecords
+	// publishFrom holds the markers that an older state must reach before it replaces the published totals.
+	publishFrom snapshotlog.Markers
 }
 
 func (s *startup) snapshotLog() snapshotlog.Log {
@@ -52,6 +52,9 @@ func (s *startup) snapshotLog() snapshotlog.Log {
 func (s *startup) run(ctx context.Context) (err error) {
 	if s.settings.FromSnapshots {
 		return s.resume(ctx, true)
+	}
+	if s.settings.KeepTotals && s.settings.From != "" {
+		return s.keepTotals(ctx)
 	}
 	if err := s.reopen(ctx, s.settings.Rebuild); err != nil {
 		return err
@@ -67,7 +70,12 @@ func (s *startup) run(ctx context.Context) (err error) {
 	switch {
 	case found:
 		return s.reconcile(ctx)
-	case s.settings.Rebuild || len(published) == 0:
+	case s.settings.Rebuild:
+		return s.begin(ctx)
+	case len(published) == 0:
+		if err := s.checkNoOtherTopic(); err != nil {
+			return err
+		}
 		return s.begin(ctx)
 	case slices.ContainsFunc(published, func(m snapshot.Marker) bool { return m.Grammar == 0 }): // older versions cannot be fenced
 		if err := s.checkNoOtherWriter(ctx); err != nil {
@@ -85,7 +93,11 @@ func (s *startup) readMarkers(ctx context.Context, required bool) (err error) {
 	}
 	reading, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	if s.markers, s.ends, err = s.snapshotLog().Markers(reading, s.input.Partitions); err == nil || required {
+	s.last, err = lastRecords(reading, s.snapshotLog())
+	if err == nil {
+		s.markers, s.ends, err = s.snapshotLog().Markers(reading, s.input.Partitions)
+	}
+	if err == nil || required {
 		return err
 	}
 	s.log.Warn("cannot compare the state with the published totals", "error", err)
@@ -114,14 +126,14 @@ func (s *startup) close(ctx context.Context) (err error) {
 
 func (s *startup) newIdentity() store.Identity {
 	return store.Identity{
-		Format: store.Format, State: store.StateAfter(s.markers.State(), time.Now()),
+		Format: store.Format, State: store.StateAfter(max(s.markers.State(), s.identity.Published()), time.Now()),
 		ClusterID: s.input.ClusterID, Topic: s.input.Name, TopicID: s.input.ID, SnapshotTopicID: s.snapshots.ID,
 	}
 }
 
 // begin creates a state without totals.
 func (s *startup) begin(ctx context.Context) error {
-	positions, err := firstPositions(ctx, s.input, s.group, s.settings.Rebuild)
+	positions, err := firstPositions(ctx, s.input, s.group, s.settings)
 	if err != nil {
 		return err
 	}
@@ -132,11 +144,22 @@ func (s *startup) begin(ctx context.Context) error {
 // resume creates a state from the published totals. An existing state is replaced only after they have been proved.
 func (s *startup) resume(ctx context.Context, replace bool) error {
 	resumed, err := s.readPublished(ctx)
-	if err == nil && replace {
-		err = s.reopen(ctx, true)
-	}
 	if err != nil {
 		return err
+	}
+	if err := s.install(ctx, resumed, replace); err != nil {
+		return err
+	}
+	s.log.Info("resumed from the published totals", "topic", s.snapshots.Name, "id", s.identity.Published())
+	return nil
+}
+
+// install writes a new state. replace must be true if the store has one, or is not open.
+func (s *startup) install(ctx context.Context, resumed *resumedState, replace bool) error {
+	if replace {
+		if err := s.reopen(ctx, true); err != nil {
+			return err
+		}
 	}
 	positions := map[int32]store.Position{}
 	for partition, one := range resumed.partitions {
@@ -147,13 +170,16 @@ func (s *startup) resume(ctx context.Context, replace bool) error {
 		return err
 	}
 	s.identity, s.publishFrom = resumed.identity, nil
-	s.log.Info("resumed from the published totals", "topic", s.snapshots.Name, "id", s.identity.Published())
 	return nil
 }
 
-// reconcile validates an existing state. All its totals are published again if the snapshot topic was recreated, or holds totals that
-// this state did not publish. If those totals include visits that this state can no longer count, they replace it instead.
+// reconcile validates an existing state. All its totals are published again if the input was truncated, or if the
+// snapshot topic was recreated or holds totals that this state did not publish.
+// If those totals include visits that this state can no longer count, they replace it instead.
 func (s *startup) reconcile(ctx context.Context) error {
+	if err := s.checkNotFenced(ctx); err != nil {
+		return err
+	}
 	// Read the group's offsets before the stored positions. Other instances keep advancing both, so the
 	// reverse order could look like a restore.
 	mirrored := s.group.tryCommitted(ctx, s.input.Partitions)
@@ -168,8 +194,12 @@ func (s *startup) reconcile(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if s.markers == nil && restored(positions, mirrored) { // the published totals may be the only complete ones
+	rewound := isRewound(positions, s.identity)
+	if s.markers == nil && (rewound || restored(positions, mirrored)) { // a new ID replaces any published totals
 		if err := s.readMarkers(ctx, true); err != nil {
+			return err
+		}
+		if err := s.checkNotFenced(ctx); err != nil {
 			return err
 		}
 	}
@@ -179,18 +209,27 @@ func (s *startup) reconcile(ctx context.Context) error {
 			return err
 		}
 	}
-	switch expired, err := s.planCatchUp(ctx, positions); {
+	switch gone, err := s.planCatchUp(ctx, positions); {
 	case err != nil:
 		return err
-	case expired:
+	case gone:
 		return s.resume(ctx, true)
+	case rewound:
+		s.renewID()
+		s.log.Info("republishing the state under a new id after a truncation", "id", s.identity.Published())
 	case overwritten || restored(positions, mirrored) || s.behindOwnMarker(positions):
-		s.identity.PublishedAs = store.StateAfter(max(s.markers.State(), s.identity.Published(), s.identity.OverwrittenBy), time.Now())
+		s.renewID()
 		s.log.Warn("the state was restored from a backup, or another calculator has published; republishing it under a new id", "id", s.identity.Published())
-	case s.identity.SnapshotTopicID == s.snapshots.ID:
+	case s.identity.SnapshotTopicID == s.snapshots.ID && !s.settings.KeepTotals:
 		return nil
 	}
 	return s.republish(ctx, positions)
+}
+
+// renewID gives the state a published ID that is later than all known ones.
+func (s *startup) renewID() {
+	newest := max(s.markers.State(), s.identity.Published(), s.identity.OverwrittenBy)
+	s.identity.PublishedAs = store.StateAfter(newest, time.Now())
 }
 
 // overwritten reports whether a calculator with another state has published since this one.
@@ -200,44 +239,42 @@ func (s *startup) overwritten(positions map[int32]store.Position) bool {
 			return true
 		}
 	}
-	return s.identity.OverwrittenBy != ""
+	return s.identity.OverwrittenBy != "" || s.identity.Fenced
 }
 
 // behindOwnMarker detects a restore even if the group's offsets have expired.
 func (s *startup) behindOwnMarker(positions map[int32]store.Position) bool {
 	for partition, m := range s.markers {
-		if compareWriter(m.State, m.Writer, s.identity) == 0 && m.NextOffset > positions[partition].Next {
+		if compareWriter(m.State, m.Writer, s.identity) == 0 && isAhead(m, positions[partition]) {
 			return true
 		}
 	}
 	return false
 }
 
-// planCatchUp sets s.publishFrom, and reports whether records between the state and the published totals have expired.
-func (s *startup) planCatchUp(ctx context.Context, positions map[int32]store.Position) (expired bool, err error) {
-	s.publishFrom = map[int32]int64{}
+// planCatchUp sets s.publishFrom, and reports whether records between the state and the published totals are gone.
+func (s *startup) planCatchUp(ctx context.Context, positions map[int32]store.Position) (gone bool, err error) {
+	s.publishFrom = snapshotlog.Markers{}
 	for partition, m := range s.markers.Of(s.input) {
-		rebuilt := s.identity.PublishedAs == "" && m.State < s.identity.State // the operator has discarded these totals
-		if rebuilt || m.NextOffset <= positions[partition].Next || !slices.Contains(s.input.Partitions, partition) {
+		rebuilt := s.identity.Writer == "" && m.State < s.identity.State // the operator has discarded these totals
+		if rebuilt || !isAhead(m, positions[partition]) || !slices.Contains(s.input.Partitions, partition) {
 			continue
 		}
-		in, err := s.inputLog(ctx, partition)
+		intact, err := s.isIntact(ctx, positions[partition], m)
 		if err != nil {
 			return false, err
 		}
-		s.publishFrom[partition], expired = min(m.NextOffset, in.end), expired || positions[partition].Next < in.start
+		s.publishFrom[partition] = m
+		gone = gone || !intact
 	}
-	return expired, nil
+	return gone, nil
 }
 
 // republish marks all totals as unpublished.
 func (s *startup) republish(ctx context.Context, positions map[int32]store.Position) error {
-	for partition, position := range positions {
-		position.Published, position.Announced = position.First, false
-		positions[partition] = position
-	}
 	s.identity.SnapshotTopicID, s.identity.OverwrittenBy = s.snapshots.ID, ""
-	if err := s.state.Begin(ctx, s.identity, positions); err != nil {
+	s.identity.Fenced = false
+	if err := markUnpublished(ctx, s.state, s.identity, positions); err != nil {
 		return fmt.Errorf("write state identity: %w", err)
 	}
 	s.rewindGroup(ctx, positions)
@@ -246,11 +283,7 @@ func (s *startup) republish(ctx context.Context, positions map[int32]store.Posit
 
 // rewindGroup commits the positions to the group. If that fails, the next start may detect a restore and republish everything.
 func (s *startup) rewindGroup(ctx context.Context, positions map[int32]store.Position) {
-	next := map[int32]int64{}
-	for partition, position := range positions {
-		next[partition] = position.Next
-	}
-	_ = s.group.mirror(ctx, next)
+	_ = s.group.mirror(ctx, positions)
 }
 
 // restored reports whether the group's committed offsets are ahead of the stored positions, which means that
@@ -298,7 +331,29 @@ func checkSameTopic(id store.Identity, topic kafkaclient.Topic) error {
 	default:
 		return nil
 	}
-	return &RefusalError{"the state belongs to " + what, "use a different --state-dir, or " + request.RebuildAdvice}
+	return &RefusalError{"the state belongs to " + what, request.ChoiceAdvice}
+}
+
+// checkNoOtherTopic returns a *RefusalError if a new state would erase the published totals of another input topic.
+func (s *startup) checkNoOtherTopic() error {
+	other, own := maps.Clone(s.markers), s.markers.Of(s.input)
+	maps.DeleteFunc(other, func(partition int32, _ snapshot.Marker) bool {
+		_, isOwn := own[partition]
+		removed := len(own) > 0 && !slices.Contains(s.input.Partitions, partition)
+		return isOwn || removed
+	})
+	if countedVisits(other) == 0 {
+		return nil
+	}
+	const format = "the totals in topic %s belong to a deleted topic named %s, or to another topic"
+	return &RefusalError{fmt.Sprintf(format, s.snapshots.Name, s.input.Name), request.ChoiceAdvice}
+}
+
+func countedVisits(markers snapshotlog.Markers) (n int64) {
+	for _, m := range markers {
+		n += m.Total.N
+	}
+	return n
 }
 
 // checkPartitions returns a *RefusalError if the state has counted a partition that the topic does not have.
@@ -307,18 +362,20 @@ func checkPartitions(positions map[int32]store.Position, topic kafkaclient.Topic
 		if !slices.Contains(topic.Partitions, partition) {
 			return &RefusalError{
 				fmt.Sprintf("the state includes partition %d, which does not exist in topic %s", partition, topic.Name),
-				"the topic was recreated, so use a different --state-dir, or " + request.RebuildAdvice,
+				request.ChoiceAdvice,
 			}
 		}
 	}
 	return nil
 }
 
-// firstPositions returns the initial positions of a new state: the log start offset of each partition. Unless
-// rebuild is set, it fails if the group has committed offsets, because they show that an earlier state was
+// firstPositions returns the initial positions of a new state: those of Settings.From. Without a
+// rebuild, it fails if the group has committed offsets, because they show that an earlier state was
 // lost.
-func firstPositions(ctx context.Context, topic kafkaclient.Topic, g group, rebuild bool) (map[int32]store.Position, error) {
-	if !rebuild {
+func firstPositions(
+	ctx context.Context, topic kafkaclient.Topic, g group, s Settings,
+) (map[int32]store.Position, error) {
+	if !s.Rebuild {
 		committed, err := g.committed(ctx, topic.Partitions)
 		if err != nil {
 			return nil, err
@@ -329,7 +386,7 @@ func firstPositions(ctx context.Context, topic kafkaclient.Topic, g group, rebui
 	}
 	positions := map[int32]store.Position{}
 	for _, partition := range topic.Partitions {
-		start, err := kafkaclient.AwaitOffset(ctx, g.client, topic.Name, partition, sarama.OffsetOldest)
+		start, err := offsetAt(ctx, g.client, topic.Name, partition, s.From)
 		if err != nil {
 			return nil, err
 		}

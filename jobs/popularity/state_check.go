@@ -3,6 +3,7 @@ package popularity
 import (
 	"fmt"
 	"net/http"
+	"time"
 
 	"weir/jobs/popularity/request"
 	"weir/jobs/popularity/store/disk"
@@ -27,6 +28,7 @@ func (c *calculator) serveStateCheck(w http.ResponseWriter, _ *http.Request) {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 	default:
 		fmt.Fprintln(w, "ok")
+		e.writeBreaks(w, time.Now())
 	}
 }
 

@@ -91,6 +91,7 @@ func TestTombstones_DeletePagesOfReplacedState(t *testing.T) {
 	sent := &recordingProducer{SyncProducer: o.producer}
 	o.producer = sent
 	e := &engine{ledger: l, partitions: []int32{0, 1}, publisher: o, log: discardLogger()}
+	e.writers = new(startup).newWriterWatch()
 	if err := e.publish(t.Context(), e.publications()); err != nil {
 		t.Fatal(err)
 	}

@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"maps"
 	"math/rand/v2"
 	"sync"
 	"time"
 
 	"weir/jobs/fetch"
+	"weir/jobs/popularity/request"
 	"weir/jobs/popularity/snapshot"
 	"weir/jobs/popularity/snapshotlog"
 	"weir/jobs/popularity/store"
@@ -20,29 +22,56 @@ func compareWriter(state, writer string, id store.Identity) int {
 }
 
 // writerWatch detects the messages of a calculator that has another state. Such calculators share no store, so the snapshot topic
-// decides which of them may publish: the one whose marker has the newest ID. It is safe for concurrent use.
+// decides which of them may publish: the one whose marker has the newest ID. It also detects that the topic has lost
+// publications. It is safe for concurrent use.
 type writerWatch struct {
 	topic    snapshotlog.Log
 	identity store.Identity
 	// shared is the store if it tracks the owners of partitions, and otherwise nil.
 	shared store.Owner
-	// detected is closed once other is set to the ID under which the other calculator publishes.
+	// interval is the calculator's interval.
+	interval time.Duration
+	// blind is true if the topic could not be read at startup.
+	blind bool
+	// detected is closed once finding is set.
 	detected chan struct{}
-	other    string
+	finding  finding
+
+	// seen holds the offset of the last marker with this state's published ID, for each input partition. It has its
+	// own lock, because a poll can take long.
+	seenMu sync.Mutex
+	seen   map[int32]int64
 
 	mu sync.Mutex
 	// next is nil until the topic has been read once.
-	next snapshotlog.Offsets
+	next     snapshotlog.Offsets
+	expected expectedRecords
+	// polled is when the last successful poll began.
+	polled time.Time
 	// claimed holds the epoch of this state's last marker for each input partition.
 	claimed map[int32]int64
 	// pageKey and pageValue are the prefixes of the last decoded page that name its partition, and its state and epoch.
 	pageKey, pageValue string
 }
 
+// finding is what a writerWatch has detected.
+type finding struct {
+	// other is the ID under which another calculator publishes, or "" if the topic has lost publications.
+	other string
+	// newer is true if that calculator has fenced this one.
+	newer bool
+}
+
 func (s *startup) newWriterWatch() *writerWatch {
 	w := &writerWatch{topic: s.snapshotLog(), identity: s.identity, next: s.ends, claimed: map[int32]int64{}, detected: make(chan struct{})}
 	w.shared, _ = s.state.(store.Owner)
+	w.interval = s.settings.Interval
+	w.blind = s.ends == nil
+	w.seen = map[int32]int64{}
+	w.expected = expectedRecords{}
+	maps.Copy(w.expected, s.last)
 	for partition, m := range s.markers {
+		w.see(&m)
 		if compareWriter(m.State, m.Writer, s.identity) == 0 {
 			w.claimed[partition] = m.Epoch
 		}
@@ -50,13 +79,22 @@ func (s *startup) newWriterWatch() *writerWatch {
 	return w
 }
 
+func (w *writerWatch) see(m *snapshot.Marker) {
+	w.seenMu.Lock()
+	defer w.seenMu.Unlock()
+	if m.State == w.identity.Published() {
+		w.seen[m.Partition] = m.NextOffset
+	}
+}
+
 // observe processes the next marker. A predecessor with the same totals may publish until this state's first marker fences it.
 func (w *writerWatch) observe(m *snapshot.Marker) {
+	w.see(m)
 	_, claimed := w.claimed[m.Partition]
 	if order := compareWriter(m.State, m.Writer, w.identity); order == 0 {
 		w.claimed[m.Partition], w.pageKey = m.Epoch, ""
 	} else if order > 0 || claimed {
-		w.detect(m.State)
+		w.detect(finding{other: m.State, newer: order > 0})
 	}
 }
 
@@ -75,13 +113,13 @@ func (w *writerWatch) add(r *fetch.Record) {
 	m, _ := snapshot.Decode(r.Key, r.Value)
 	epoch, claimed := w.claimed[m.Partition]
 	if claimed && m.Page != nil && cmp.Or(cmp.Compare(m.Page.State, w.identity.Published()), cmp.Compare(m.Page.Epoch, epoch)) < 0 {
-		w.detect(m.Page.State)
+		w.detect(finding{other: m.Page.State})
 	}
 }
 
-func (w *writerWatch) detect(state string) {
+func (w *writerWatch) detect(found finding) {
 	if w.lost() == nil {
-		w.other = state
+		w.finding = found
 		close(w.detected)
 	}
 }
@@ -96,17 +134,49 @@ func (w *writerWatch) poll(ctx context.Context) (err error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	w.next, err = w.topic.Read(ctx, w.next, w.add)
+	started := time.Now()
+	var truncated bool
+	w.next, truncated, err = w.expected.readAndCompare(ctx, w.topic, w.next, w.add)
+	if truncated {
+		w.detect(finding{})
+	}
+	if err == nil {
+		w.polled = started
+	}
 	if w.next == nil {
 		return nil
 	}
 	return err
 }
 
-// lost returns a *store.LostError if another writer was detected.
+// minOutage is less than a broker takes to restart.
+const minOutage = 3 * time.Second
+
+// checkBeforePublishing polls unless it has just done so. A marker that followed lost publications would hide their
+// loss from the next start.
+func (w *writerWatch) checkBeforePublishing(ctx context.Context) error {
+	w.mu.Lock()
+	due := w.next != nil && time.Since(w.polled) > min(minOutage, w.pollInterval())
+	w.mu.Unlock()
+	var err error
+	if due {
+		err = w.poll(ctx)
+	}
+	return cmp.Or(w.lost(), err)
+}
+
+func (w *writerWatch) pollInterval() time.Duration {
+	const intervals = 5
+	return min(watchInterval, intervals*w.interval)
+}
+
+// lost returns a *store.LostError if another writer or a loss of publications was detected.
 func (w *writerWatch) lost() error {
 	select {
 	case <-w.detected:
+		if w.finding.other == "" {
+			return &store.LostError{Reason: "topic " + w.topic.Topic + " has lost publications, so all totals must be published again"}
+		}
 		return &store.LostError{Reason: "another calculator has published to topic " + w.topic.Topic}
 	default:
 		return nil
@@ -130,7 +200,7 @@ func (w *writerWatch) run(ctx context.Context) error {
 			return ctx.Err()
 		case <-w.detected:
 			return w.lost()
-		case <-time.After(watchInterval):
+		case <-time.After(w.pollInterval()):
 			_ = w.poll(ctx) // the next poll reads the same records again
 		}
 	}
@@ -145,7 +215,15 @@ func (w *writerWatch) record(ctx context.Context, state store.Store) error {
 	if err != nil || id != w.identity { // another instance has already changed the shared state
 		return err
 	}
-	id.OverwrittenBy = w.other
+	if w.finding.other == "" {
+		positions, err := state.Positions(ctx)
+		if err != nil {
+			return err
+		}
+		return markUnpublished(ctx, state, id, positions)
+	}
+	id.OverwrittenBy = w.finding.other
+	id.Fenced = w.finding.newer
 	return state.Begin(ctx, id, nil)
 }
 
@@ -156,8 +234,8 @@ const (
 	maxWriterWait = time.Minute
 )
 
-// checkNoOtherWriter returns a *RefusalError if a calculator with another state publishes a ranking within two intervals. Without
-// it, a fenced calculator would take the topic back at each restart. The jitter decides between two that wait for each other.
+// checkNoOtherWriter returns a *RefusalError if a calculator with another state publishes a ranking within two
+// intervals. The jitter decides between two that wait for each other.
 func (s *startup) checkNoOtherWriter(ctx context.Context) error {
 	wait := min(2*s.settings.Interval+writerMargin, maxWriterWait) + rand.N(writerMargin/2)
 	s.log.Info("checking that the previous calculator has stopped", "wait", wait.Round(time.Second))
@@ -186,4 +264,30 @@ func (s *startup) checkNoOtherWriter(ctx context.Context) error {
 		return &RefusalError{"another calculator is publishing to topic " + s.snapshots.Name, "stop the one that is no longer needed, such as the job's service on its previous machine"}
 	}
 	return err
+}
+
+// hasNewerWriter reports whether the last markers include one that fences this state.
+func (s *startup) hasNewerWriter() bool {
+	for _, m := range s.markers {
+		if compareWriter(m.State, m.Writer, s.identity) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// checkNotFenced returns a *RefusalError if a newer state has published, unless the operator has requested this one.
+// The fence is stored, because the snapshot topic can lose the newer markers.
+func (s *startup) checkNotFenced(ctx context.Context) error {
+	if s.settings.TakeOver || s.settings.KeepTotals || (!s.identity.Fenced && !s.hasNewerWriter()) {
+		return nil
+	}
+	if !s.identity.Fenced {
+		s.identity.Fenced = true
+		if err := s.state.Begin(ctx, s.identity, nil); err != nil {
+			return err
+		}
+	}
+	reason := "this calculator is fenced, because one with a newer state has published to topic " + s.snapshots.Name
+	return &RefusalError{reason, request.FencedAdvice}
 }

@@ -181,6 +181,13 @@ var otherAlerts = []Alert{
 		Runbook:     "docs/runbooks.md#visits-are-rejected",
 	},
 	{
+		// The age matches the period for which ops verify warns.
+		Name: "CalculatorInputBreak", Expr: `weir_calculator_break_age_seconds < 86400`, Severity: component.Warning,
+		Description: `Records of {{ $labels.topic }} were lost, expired uncounted, or were replaced. The calculator has kept its totals, which may omit some visits.`,
+		Next:        "ops verify --only jobs",
+		Runbook:     "docs/your-site.md#breaks-in-the-input",
+	},
+	{
 		Name: "TransactionOverdue", Expr: `weir_transaction_overdue_seconds > 0`, For: 5 * time.Minute, Severity: component.Warning,
 		Description: `A transaction in {{ $labels.topic }} is hanging or has exceeded its timeout. Consumers with read_committed cannot read past it.`,
 		Next:        "ops transaction list",

@@ -157,6 +157,10 @@ var causes = []cause{
 		alert: "VisitsRejected", series: `weir_calculator_rejected_offset{topic="visits"}`, bad: 1000, counter: true, lasts: 15 * time.Minute,
 		others: []series{{`weir_calculator_input_offset{topic="visits"}`, "0+10x1000"}}, labels: map[string]string{"topic": "visits"},
 	},
+	{
+		alert: "CalculatorInputBreak", series: `weir_calculator_break_age_seconds{topic="visits"}`, good: 86400, bad: 60,
+		labels: map[string]string{"topic": "visits"},
+	},
 	{alert: "TransactionOverdue", series: `weir_transaction_overdue_seconds{topic="orders"}`, bad: 15, rises: true, labels: map[string]string{"topic": "orders"}},
 	{
 		alert: "BrokerBusy", series: `kafka_server_kafkarequesthandlerpool_brokerrequesthandleravgidlepercent{instance="a"}`, good: 0.9, bad: 0.1, labels: onA,

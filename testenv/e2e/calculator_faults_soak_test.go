@@ -18,13 +18,22 @@ import (
 // in some round.
 const soakFaults = 12
 
-// The final totals must be exact after any sequence of faults. Each round uses a new topic and state.
+// The final totals must be exact after any sequence of faults, except for the reported breaks. Each round uses
+// a new topic and state.
 // WEIR_SOAK_ROUNDS sets the number of rounds and WEIR_SOAK_SEED the random seed.
 func TestCalculator_ExactlyOnceUnderRandomFaults_Soak(t *testing.T) {
 	seed := faultSeed(t)
 	for i := range envInt(t, "WEIR_SOAK_ROUNDS", 3) {
 		ok := t.Run(fmt.Sprintf("a directory, round %d", i+1), func(t *testing.T) { soakDirectory(t, seed+uint64(i), i) }) &&
-			t.Run(fmt.Sprintf("PostgreSQL, round %d", i+1), func(t *testing.T) { soakShared(t, seed+uint64(i), i) })
+			t.Run(fmt.Sprintf("PostgreSQL, round %d", i+1), func(t *testing.T) { soakShared(t, seed+uint64(i), i) }) &&
+			t.Run(fmt.Sprintf("breaks with a directory, round %d", i+1), func(t *testing.T) {
+				newStore := func() []string { return []string{"--state-dir", t.TempDir()} }
+				soakBreaks(t, fmt.Sprint("breaks-disk-", i), seed+uint64(i), 1, newStore)
+			}) &&
+			t.Run(fmt.Sprintf("breaks with PostgreSQL, round %d", i+1), func(t *testing.T) {
+				newStore := func() []string { return []string{"--store", database.URL(t)} }
+				soakBreaks(t, fmt.Sprint("breaks-shared-", i), seed+uint64(i), 2, newStore)
+			})
 		if !ok {
 			return // the cluster may be unhealthy after a failure
 		}

@@ -42,7 +42,6 @@ func testCalculator_NothingIsLostOrCountedTwiceUnderFaults(t *testing.T) {
 	// Copy the state here. The subtests below count the remaining records again, starting from the copy.
 	x.stop(0, syscall.SIGTERM, 0)
 	before := copyState(t, state)
-	beyond := x.startBeyondEnd(before)
 	x.awaitRecords(20_000)
 	x.startCalculator(0)
 	x.finish()
@@ -51,7 +50,7 @@ func testCalculator_NothingIsLostOrCountedTwiceUnderFaults(t *testing.T) {
 	}
 	t.Run("double-counted batch is detected", func(t *testing.T) { x.in(t).wantShiftDetected(before, -1000) })
 	t.Run("lost batch is detected", func(t *testing.T) { x.in(t).wantShiftDetected(before, 1000) })
-	x.testInvalidStates(state, before, beyond)
+	x.testInvalidStates(state, before)
 }
 
 // abort writes to every partition in a transaction and then aborts it. read_committed consumers must not see
@@ -89,7 +88,7 @@ func (x *trial) wantShiftDetected(before string, shift int64) {
 		t.Fatal(err)
 	}
 	x.group = fmt.Sprintf("%s.planted.%d", x.topic, shift)
-	x.storeFlags = []string{"--state-dir", dir}
+	x.storeFlags = []string{"--state-dir", dir, "--take-over"}
 	x.startCalculator(0)
 	x.awaitCounted()
 	x.stop(0, syscall.SIGTERM, 0)
@@ -119,5 +118,6 @@ func shiftOffset(t *testing.T, dir string, shift int64) (err error) {
 	p.Published = min(p.Published, p.Next)
 	// The preceding record is now a different one, so its leader epoch is unknown.
 	p.LeaderEpoch = -1
+	p.Trail = ""
 	return s.(*disk.Store).Begin(t.Context(), id, map[int32]store.Position{0: p})
 }

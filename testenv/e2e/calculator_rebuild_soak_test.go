@@ -24,7 +24,7 @@ func TestCalculator_RebuildRestoresHealth_Soak(t *testing.T) {
 		})
 		wantAll(t, ops(t, 10, "verify --only jobs"), cause, advice)
 		doctor := ops(t, 10, "doctor")
-		wantAll(t, doctor, cause, advice, "if the job is not managed by weir)")
+		wantAll(t, doctor, cause, advice, "--keep-totals --from")
 		wantNone(t, doctor, "ops repair")
 		wantAll(t, ops(t, 2, "job rebuild popularity --yes"), "a rebuild loses")
 		ops(t, 0, "job rebuild popularity --yes-delete-data")

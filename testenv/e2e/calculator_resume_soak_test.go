@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"testing"
 	"time"
@@ -28,9 +29,10 @@ func TestCalculator_ResumesFromSnapshots_Soak(t *testing.T) {
 		alter(t, x.snapshots(), key, *value)
 	}
 	quickCleaner(t)
-	start := func(instance int, programs string) {
+	start := func(instance int, programs string, more ...string) {
 		x.programs = programs
-		x.startCalculatorWith(instance, "--group", x.group, "--state-dir", filepath.Join(dirs[instance], "state"), "--snapshot-interval", "100ms")
+		args := []string{"--group", x.group, "--state-dir", filepath.Join(dirs[instance], "state")}
+		x.startCalculatorWith(instance, slices.Concat(args, []string{"--snapshot-interval", "100ms"}, more)...)
 	}
 	visits := 0
 	visitAndCheck := func() snapshot.Marker {
@@ -77,7 +79,7 @@ func TestCalculator_ResumesFromSnapshots_Soak(t *testing.T) {
 	before = visitAndCheck()
 	x.resume(second)
 	x.await(x.calculators[second], 1)
-	wantAll(t, x.calculators[second].text(), refusal)
+	wantAll(t, x.calculators[second].text(), "is fenced")
 	if m := x.awaitPublished(visits); m != before {
 		t.Errorf("got the marker %+v, want %+v", m, before)
 	}
@@ -86,13 +88,13 @@ func TestCalculator_ResumesFromSnapshots_Soak(t *testing.T) {
 	visitAndCheck()
 	x.stop(third, syscall.SIGKILL, -1)
 	x.expire()
-	start(second, "")
+	start(second, "", "--take-over")
 	x.awaitLog(second, "resumed from the published totals", 1)
 	visitAndCheck()
 
 	t.Log("an older state that can recount is restored")
 	x.stop(second, syscall.SIGKILL, -1)
-	start(third, "")
+	start(third, "", "--take-over")
 	if m := visitAndCheck(); m.State <= before.State {
 		t.Errorf("got state %s, want one after %s", m.State, before.State)
 	}
@@ -101,7 +103,7 @@ func TestCalculator_ResumesFromSnapshots_Soak(t *testing.T) {
 	x.until("the publication is interrupted", func() bool {
 		x.stop(third, syscall.SIGKILL, -1)
 		from := x.endOf(x.snapshots())
-		start(second, "")
+		start(second, "", "--take-over")
 		for deadline := time.Now().Add(floodTimeout); x.endOf(x.snapshots()) <= from+latePages/100; {
 			if time.Now().After(deadline) {
 				t.Fatalf("got no publication within %s, want one", floodTimeout)

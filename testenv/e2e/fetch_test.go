@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"slices"
 	"testing"
 
@@ -93,11 +92,11 @@ func testFetch_RejectsOffsetBelowLogStart(t *testing.T) {
 			t.Errorf("from offset %d: got %v, want the records from there on", from, got)
 		}
 	}
-	reader := fetch.NewReader(l.client, fetch.Position{Topic: l.topic, Next: start - 1, LeaderEpoch: -1}, slog.New(slog.DiscardHandler))
 	ctx, cancel := context.WithTimeout(t.Context(), floodTimeout)
 	defer cancel()
 	var offsetErr *fetch.OffsetError
-	if err := reader.Run(ctx, make(chan fetch.Chunk)); !errors.As(err, &offsetErr) || offsetErr.LogStart != start || offsetErr.Diverged {
+	err := fetch.Range(ctx, l.client, l.topic, 0, start-1, 100, func(*fetch.Record) {})
+	if !errors.As(err, &offsetErr) || offsetErr.LogStart != start || offsetErr.Diverged {
 		t.Errorf("from offset %d: got %v, want that the log begins at %d", start-1, err, start)
 	}
 }

@@ -4,17 +4,16 @@ package e2e
 
 import (
 	"context"
-	"errors"
-	"log/slog"
 	"testing"
 
 	"github.com/IBM/sarama"
 
 	"weir/jobs/fetch"
+	"weir/jobs/kafkaclient"
 )
 
 // After an unclean leader election, new records overwrite the offsets of the lost ones. A reader that had
-// consumed the lost records must detect the divergence and stop.
+// consumed the lost records must detect the divergence.
 func TestFetch_DetectsLogTruncation_Soak(t *testing.T) {
 	l := newFloodTopic(t, "lost-end-of-others") // used only for its clients; nothing is written to this topic
 	const topic = "lost-end"
@@ -48,9 +47,13 @@ func TestFetch_DetectsLogTruncation_Soak(t *testing.T) {
 	place := fetch.Position{Topic: topic, Next: countedMessages + 5, LeaderEpoch: lostEpoch}
 	ctx, cancel := context.WithTimeout(t.Context(), floodTimeout)
 	defer cancel()
-	var offsetErr *fetch.OffsetError
-	err := fetch.NewReader(l.client, place, slog.New(slog.DiscardHandler)).Run(ctx, make(chan fetch.Chunk))
-	if !errors.As(err, &offsetErr) || !offsetErr.Diverged || offsetErr.LogEnd != countedMessages {
-		t.Errorf("got %v, want that the log was cut at %d", err, countedMessages)
+	described, err := kafkaclient.AwaitDescription(ctx, l.client, topic)
+	if err != nil {
+		t.Fatal(err)
+	}
+	place.TopicID = described.ID
+	chunk, err := fetch.Check(ctx, l.client, place)
+	if err != nil || chunk.Break == nil || chunk.Next != countedMessages {
+		t.Errorf("got %+v and %v, want a break that continues at %d", chunk, err, countedMessages)
 	}
 }

@@ -110,14 +110,38 @@ func (r readme) restart(t *testing.T) {
 }
 
 // bootWithEmptyBroker starts the empty broker first. Unchecked, it would lead every partition, and the others would truncate their logs.
+// The others also lose the ends of the calculator's input and, to a lesser extent, of its snapshot topic.
 func (r readme) bootWithEmptyBroker(t *testing.T) {
-	o := newOutage(t, r.machines, newLedger("numbers", []string{readmeNetwork + "12:9092", readmeNetwork + "13:9092"}, loadConfig()), 3)
-	o.cut(t, map[int]string{0: emptyDirectory}, 1, 2)
+	l := newLedger("numbers", []string{readmeNetwork + "12:9092", readmeNetwork + "13:9092"}, loadConfig())
+	visits, intact := visitTopic{l.brokers, behaviorTopic}, outage{l, r.machines[1:]}
+	shorten := intact.shortenLater(t, behaviorTopic+"-?")
+	visits.count(t, 0, "lost")
+	shorten += intact.shortenLater(t, behaviorTopic+".popularity-0")
+	visits.send(t, 0, "lost-twice")
+	o := newOutage(t, r.machines, l, 3)
+	before := visits.count(t, 1, "last")
+	o.cut(t, map[int]string{0: emptyDirectory, 1: shorten + beforeCheckpoint, 2: shorten + beforeCheckpoint}, 1, 2)
 	o.awaitISR(t, 3)
 	o.check(t)
+	r.wantTotalsKept(t, visits, before)
 	r.awaitOps(t, 0, "ok", "verify", "--only", "partitions")
 	r.mustOps(t, 0, "topic", "elect", "--yes") // Kafka would take five minutes to return the leadership
 	r.verify(t)
+}
+
+// beforeCheckpoint makes the demo's lost records later than the high-watermark checkpoint. Otherwise, the brokers would
+// wait two minutes for a complete replica.
+const beforeCheckpoint = `sed -i -E 's/^(` + behaviorTopic + `[^ ]* [0-9]+) [0-9]+$/\1 0/' replication-offset-checkpoint`
+
+// wantTotalsKept checks that the calculator counts again without any command, and has lost no visit.
+func (r readme) wantTotalsKept(t *testing.T, visits visitTopic, before publishedVisits) {
+	after := visits.count(t, 0, "new")
+	for page, n := range before.pages {
+		if after.pages[page] < n {
+			t.Errorf("page %s: got %d visits, want at least %d", page, after.pages[page], n)
+		}
+	}
+	r.awaitOps(t, 0, "was truncated, and counting continued", "top")
 }
 
 func (r readme) destroy(t *testing.T) {

@@ -1,5 +1,5 @@
 // Package fetchtest encodes record batches for tests, following "Record Batch" in the Kafka documentation byte
-// for byte.
+// for byte. It also has a broker whose logs can lose records.
 //
 // This package is not part of weir's public API.
 package fetchtest

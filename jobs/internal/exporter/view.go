@@ -32,6 +32,8 @@ type View struct {
 	Traffic Traffic
 	// Overdue holds, by topic, how long a transaction has blocked consumers beyond its timeout.
 	Overdue map[string]time.Duration
+	// Breaks holds, by topic, the age of the latest break in a calculator's input.
+	Breaks map[string]time.Duration
 	// Gauges holds the metrics of the other components that are configured and reachable.
 	Gauges []source.Gauge
 }
@@ -92,6 +94,7 @@ var (
 	brokerReads        = metric("broker_read_bytes_per_second", "Estimated bytes per second that consumer groups read from the partitions that the broker leads.", "instance")
 	calculatorInput    = metric("calculator_input_offset", "End offset of a calculator's input topic.", "topic", "partition")
 	calculatorRejected = metric("calculator_rejected_offset", "End offset of a calculator's dead-letter topic.", "topic", "partition")
+	calculatorBreak    = metric("calculator_break_age_seconds", "Seconds since the latest break in a calculator's input topic.", "topic")
 	topicWrites        = metric("topic_write_bytes_per_second", "Bytes per second appended to the topic during the last poll interval, for the ten busiest topics.", "topic")
 	diskSize           = metric("disk_size_bytes", "Size in bytes of the file system that holds the log directory.", "instance", "directory")
 	diskFree           = metric("disk_free_bytes", "Usable space in bytes on the file system that holds the log directory.", "instance", "directory")
@@ -164,6 +167,9 @@ func (s collector) Collect(out chan<- prometheus.Metric) {
 			desc = calculatorRejected
 		}
 		gauge(desc, float64(end.Offset), end.Results, strconv.Itoa(int(end.Partition)))
+	}
+	for topic, age := range v.Breaks {
+		gauge(calculatorBreak, age.Seconds(), topic)
 	}
 	for topic, overdue := range v.Overdue {
 		gauge(transactionOverdue, overdue.Seconds(), topic)

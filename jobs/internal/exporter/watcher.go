@@ -143,6 +143,7 @@ func (w *watcher) poll(now time.Time) *View {
 		logs := w.logs(alive, led)
 		groups.AddLag(found, logs, nil) // no metric has the cause of an unknown lag
 		v.Lags = w.lags(now, found)
+		v.Breaks = breakAges(now, found)
 		v.Traffic = w.traffic(alive, led, throughput.CommitsOf(found))
 		v.Disks = w.disks(alive)
 		v.Overdue = w.overdue(now, alive, logs)

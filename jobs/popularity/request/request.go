@@ -12,6 +12,8 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
+	"time"
 )
 
 // Rebuild requests a single run with --rebuild. The name is unlikely to collide with a user's file, which
@@ -21,6 +23,45 @@ const Rebuild = ".weir-popularity-rebuild"
 // FromSnapshots requests a single run with --from-snapshots.
 const FromSnapshots = ".weir-popularity-from-snapshots"
 
+// KeepTotals requests a single run with --keep-totals. This file and Rebuild hold the value of --from.
+const KeepTotals = ".weir-popularity-keep-totals"
+
+// TakeOver requests a run with --take-over. An update that changes the job creates it,
+// and it stays until the calculator counts.
+const TakeOver = ".weir-popularity-take-over"
+
+// Rebuilds returns the requests of ops job rebuild, which exclude each other.
+func Rebuilds() []string { return []string{Rebuild, FromSnapshots, KeepTotals} }
+
+// The values of --from, other than a time.
+const (
+	Earliest = "earliest"
+	Latest   = "latest"
+)
+
+// ParseFrom converts a value of --from to the timestamp of a ListOffsets request. An empty value means Earliest.
+func ParseFrom(from string) (int64, error) {
+	const earliestTimestamp, latestTimestamp = -2, -1
+	switch from {
+	case Earliest, "":
+		return earliestTimestamp, nil
+	case Latest:
+		return latestTimestamp, nil
+	}
+	at, err := time.Parse(time.RFC3339, from)
+	if err != nil || at.UnixMilli() < 0 {
+		return 0, fmt.Errorf("invalid --from %q: expected earliest, latest, or a time such as 2026-11-20T08:00:00Z", from)
+	}
+	return at.UnixMilli(), nil
+}
+
+// BreakPrefix starts the metadata of a committed offset whose partition has had a break. The time of the break
+// follows, in seconds since the Unix epoch. Monitoring reads it, because it may not read records.
+const BreakPrefix = "weir-break="
+
+// Running is the message that the calculator logs once it has accepted its state.
+const Running = "running"
+
 // The advice in the calculator's errors. ops recognizes RebuildCommand in the journal, including that of released versions.
 const (
 	RebuildCommand       = "`ops job rebuild NAME`"
@@ -28,10 +69,14 @@ const (
 	RestoreAdvice        = "restore it from a backup, or " + RebuildAdvice
 	FromSnapshotsCommand = "`ops job rebuild NAME --from-snapshots`"
 	DamageAdvice         = "replace it with the published totals with " + FromSnapshotsCommand + " (or run once with that flag), " + RestoreAdvice
+	ChoiceAdvice         = "keep the totals with `ops job rebuild NAME --keep-totals --from earliest|latest|TIME`, " +
+		"or start from zero with " + RebuildCommand + " (or run once with those flags, or with --rebuild)"
+	FencedAdvice = "if it is the declared job, stop the other one, and run `ops job rebuild NAME --keep-totals` " +
+		"(or run once with --take-over); otherwise remove it"
 )
 
 // StatePath is the endpoint of the metrics server that checks the state's files. It responds with StatusDamaged and the name of a
-// file if the state would not survive a restart.
+// file if the state would not survive a restart. Otherwise, each line after the first describes a recent break.
 const (
 	StatePath     = "/state"
 	StatusDamaged = http.StatusConflict
@@ -54,6 +99,15 @@ const (
 func Pending(dir, name string) bool {
 	_, err := os.Stat(filepath.Join(dir, name))
 	return err == nil
+}
+
+// Read returns the text of the named request in the working directory dir, and whether it exists.
+func Read(dir, name string) (text string, pending bool) {
+	content, err := os.ReadFile(filepath.Join(dir, name))
+	if errors.Is(err, fs.ErrPermission) { // an older ops creates an empty file with root's umask
+		return "", Pending(dir, name)
+	}
+	return strings.TrimSpace(string(content)), err == nil
 }
 
 // Done removes a request, so that it is not applied again at the next start.

@@ -28,8 +28,12 @@
 // may not know how much was added to each page; From is then negative and Added is omitted. A publication that
 // is interrupted by a crash has no marker, and its pages are published again.
 //
+// If the marker has Breaks, Sums also includes counted records that the input has lost, and may omit the records
+// between a break's From and Until. NextOffset can then be lower than before, but only under a new state ID.
+//
 // The state field of every message identifies the state that the totals come from. It changes when the state is
-// rebuilt or restored from a backup, and messages from different states are not comparable. IDs of later states
+// rebuilt or restored from a backup, or the input was truncated.
+// Messages from different states are not comparable. IDs of later states
 // sort later as strings. A new state publishes a marker for every partition, even an empty one, and deletes
 // pages that only existed in an earlier state by writing tombstones. If the input topic was recreated with fewer
 // partitions, it also deletes the pages and markers of the others. Epoch increases whenever a partition changes owner.
@@ -105,6 +109,11 @@ type Marker struct {
 	// GrammarFrom. The Spark job omits both.
 	Latest   int64 `json:"latest,omitempty"`
 	Rejected int64 `json:"rejected,omitempty"`
+	// Breaks lists the breaks in the input. It is omitted if there were none.
+	Breaks *Breaks `json:"breaks,omitempty"`
+	// Trail holds checksums of counted records, with which a calculator that resumes detects a truncation. Its format
+	// can change.
+	Trail string `json:"trail,omitempty"`
 }
 
 // Top holds the most popular pages across all partitions.

@@ -64,6 +64,11 @@ func (l Log) offsets(ctx context.Context, at int64) (Offsets, error) {
 
 // Read visits the retained records from the given offsets to the end, and returns the offsets at which to continue.
 func (l Log) Read(ctx context.Context, from Offsets, visit func(*fetch.Record)) (Offsets, error) {
+	return l.ReadPartitions(ctx, from, func(_ int32, r *fetch.Record) { visit(r) })
+}
+
+// ReadPartitions is like Read, and also passes each record's partition.
+func (l Log) ReadPartitions(ctx context.Context, from Offsets, visit func(int32, *fetch.Record)) (Offsets, error) {
 	ends, err := l.Ends(ctx)
 	if err == nil && !maps.Equal(from, ends) {
 		_, err = l.read(ctx, from, ends, visit)
@@ -75,13 +80,14 @@ func (l Log) Read(ctx context.Context, from Offsets, visit func(*fetch.Record)) 
 }
 
 // read reports whether any records precede the range.
-func (l Log) read(ctx context.Context, from, until Offsets, visit func(*fetch.Record)) (more bool, err error) {
+func (l Log) read(ctx context.Context, from, until Offsets, visit func(int32, *fetch.Record)) (more bool, err error) {
 	starts, err := l.offsets(ctx, sarama.OffsetOldest)
 	if err != nil {
 		return false, err
 	}
 	for _, p := range slices.Sorted(maps.Keys(until)) {
-		if err := fetch.Range(ctx, l.Client, l.Topic, p, max(from[p], starts[p]), until[p], visit); err != nil {
+		each := func(r *fetch.Record) { visit(p, r) }
+		if err := fetch.Range(ctx, l.Client, l.Topic, p, max(from[p], starts[p]), until[p], each); err != nil {
 			return false, fmt.Errorf("read %s-%d: %w", l.Topic, p, err)
 		}
 		more = more || from[p] > starts[p]
@@ -104,7 +110,7 @@ func (l Log) Markers(ctx context.Context, partitions []int32) (Markers, Offsets,
 		for p, end := range ends {
 			from[p] = end - window
 		}
-		more, err := l.read(ctx, from, ends, found.add)
+		more, err := l.read(ctx, from, ends, func(_ int32, r *fetch.Record) { found.add(r) })
 		if err != nil {
 			return nil, nil, err
 		}

@@ -1,6 +1,9 @@
 package store
 
-import "weir/jobs/behavior"
+import (
+	"weir/jobs/behavior"
+	"weir/jobs/popularity/snapshot"
+)
 
 // Span is a range of time buckets and the factor by which their totals are multiplied.
 type Span struct {
@@ -19,6 +22,8 @@ type Kept struct {
 	MinutesFrom, QuartersFrom, HoursFrom int32
 	// IncompleteUntil is the latest [Position.IncompleteUntil], and Rejected the sum of [Position.Rejected].
 	IncompleteUntil, Rejected int64
+	// Break is the latest break in any partition, or the zero value.
+	Break snapshot.Break
 }
 
 // Add merges another partition's position into k.
@@ -27,6 +32,9 @@ func (k *Kept) Add(p Position) {
 	k.IncompleteUntil, k.Rejected = max(k.IncompleteUntil, p.IncompleteUntil), k.Rejected+p.Rejected
 	k.MinutesFrom, k.HoursFrom = max(k.MinutesFrom, p.MinutesFrom), max(k.HoursFrom, p.HoursFrom)
 	k.QuartersFrom = max(k.QuartersFrom, p.Quarters())
+	if last := p.Breaks.Last(); last.After(k.Break) {
+		k.Break = last
+	}
 }
 
 // Plan returns the spans to sum, given the available buckets. An empty result selects the all-time totals.

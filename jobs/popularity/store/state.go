@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"weir/jobs/behavior"
+	"weir/jobs/popularity/snapshot"
 )
 
 // Format is the state format version that this program reads and writes.
@@ -32,6 +33,8 @@ type Identity struct {
 	// OverwrittenBy is the ID under which another calculator has written to the snapshot topic. If it is set, all totals must be
 	// published again.
 	OverwrittenBy string `json:"overwrittenBy,omitempty"`
+	// Fenced is true if a newer state has published. This one must not publish again without a request.
+	Fenced bool `json:"fenced,omitempty"`
 }
 
 // Published returns the ID under which the state is published.
@@ -67,6 +70,34 @@ type Position struct {
 	GrammarFrom int64 `json:"grammarFrom,omitempty"`
 	// Rejected is the number of invalid records from GrammarFrom.
 	Rejected int64 `json:"rejected,omitempty"`
+	// Trail is the text of the reader's trail at Next.
+	Trail string `json:"trail,omitempty"`
+	// Breaks lists the breaks in the input, or is nil.
+	Breaks *snapshot.Breaks `json:"breaks,omitempty"`
+	// RewoundUnder is the state's published ID at the last truncation of the input. Nothing may be published until
+	// that ID has changed, because readers of the snapshot topic would drop a lower offset under the same ID.
+	RewoundUnder string `json:"rewoundUnder,omitempty"`
+}
+
+// Cross moves the position past a break. published is the state's published ID.
+func (p *Position) Cross(b snapshot.Break, published string) {
+	if b.Kind == snapshot.Truncated {
+		from := max(b.From, min(p.First, b.Until)) // earlier records were never meant to be counted
+		b.Unprovable = max(0, min(b.Unprovable, b.From+b.Unprovable-p.First))
+		b.From = from
+		p.RewoundUnder = published
+		p.First = min(p.First, b.From)
+		p.GrammarFrom = min(p.GrammarFrom, b.Until)
+	}
+	p.Breaks = p.Breaks.With(b)
+	p.Next = b.Until
+}
+
+// Unpublished returns the position with none of its totals published.
+func (p Position) Unpublished() Position {
+	p.Published = p.First
+	p.Announced = false
+	return p
 }
 
 // Quarters returns the oldest complete quarter-hour bucket. If the position was written by a version without

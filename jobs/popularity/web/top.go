@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"weir/jobs/behavior"
+	"weir/jobs/popularity/snapshot"
 	"weir/jobs/popularity/view"
 )
 
@@ -30,6 +31,8 @@ type Top struct {
 	Rejected int64 `json:"rejected,omitempty"`
 	// Incomplete is true if the view may omit visits that had expired when the calculator resumed from its snapshot topic.
 	Incomplete bool `json:"incomplete,omitempty"`
+	// Break is the latest break in the input. It is omitted after 24 hours.
+	Break *snapshot.Break `json:"break,omitempty"`
 	// Offsets maps each partition to the first offset that has not been counted.
 	Offsets map[int32]int64 `json:"offsets"`
 	Pages   []Page          `json:"pages"`
@@ -71,6 +74,9 @@ func (s *Server) rank(ctx context.Context, v view.View, n int) (Top, error) {
 	a := Top{
 		View: v.Name, Topic: s.Topic, Weights: s.Weights.String(), Latest: optionalTime(time.UnixMilli(now.Kept.Latest)), AsOf: optionalTime(now.AsOf),
 		Stale: now.Stale, Lag: now.Lag, Rejected: now.Kept.Rejected, Incomplete: v.Incomplete(now.Kept), Offsets: now.Offsets, Pages: []Page{},
+	}
+	if b := now.Kept.Break; time.Now().Before(b.WarnsUntil()) {
+		a.Break = &b
 	}
 	for _, p := range now.Pages[:min(n, len(now.Pages))] {
 		text := func(p behavior.Popularity) string { return p.Shifted(v.Digits) }

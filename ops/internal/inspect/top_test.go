@@ -61,7 +61,7 @@ func forum(t *testing.T, access string) string {
 func TestTop_PrintsOnceWithoutTerminal(t *testing.T) {
 	file := forum(t, "")
 	for format, want := range map[string]string{
-		"table": "1     derby  4.00", "csv": "1,derby,4.0,4.0,0.0,0.0\n", "json": `"page": "derby"`,
+		"table": "1     derby  4.00", "csv": `1,"derby",4.0,4.0,0.0,0.0`, "json": `"page": "derby"`,
 	} {
 		var out, stderr bytes.Buffer
 		if code := root.Execute(t.Context(), []string{"top", "--inventory", file, "--view", "today", "-o", format}, nil, nil, &out, &stderr); code != exit.OK || !strings.Contains(out.String(), want) {

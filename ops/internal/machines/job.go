@@ -2,9 +2,7 @@ package machines
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -12,15 +10,11 @@ import (
 	"weir/jobs/popularity/request"
 	"weir/ops/internal/app"
 	"weir/ops/internal/exit"
-	"weir/ops/internal/inspect/verify/recount"
 	"weir/ops/internal/opsconn"
 	"weir/provision/fleet"
 	"weir/provision/inventory"
 	"weir/provision/machine"
-	"weir/provision/message/hint"
-	"weir/provision/message/phrase"
 	"weir/provision/remote"
-	"weir/provision/remote/timeout"
 	"weir/provision/workstation/runlog"
 )
 
@@ -32,8 +26,8 @@ type jobVerb struct {
 	actions []machine.Action
 	// kind restricts the command to one kind of job. If empty, it applies to all jobs.
 	kind string
-	// request is the file that tells a calculator how to replace its state, or "".
-	request string
+	// rebuild holds the flags of the subcommand of that name.
+	rebuild rebuildFlags
 }
 
 // rebuild is the subcommand for a calculator whose state is lost or does not match its topic. The calculator
@@ -42,10 +36,10 @@ const rebuild = "rebuild"
 
 // jobVerbs lists the job subcommands. A stopped job stays stopped when its machine reboots.
 var jobVerbs = []jobVerb{
-	{"start", "Start a job", "started", []machine.Action{machine.Enable, machine.Start}, "", ""},
-	{"stop", "Stop a job until it is started again or the stack is next applied", "stopped", []machine.Action{machine.Stop}, "", ""},
-	{"restart", "Restart a job", "restarted", []machine.Action{machine.Restart}, "", ""},
-	{rebuild, "Rebuild a calculator job's totals from the records retained in its topic", "rebuilding", []machine.Action{machine.Restart}, stack.Popularity, request.Rebuild},
+	{"start", "Start a job", "started", []machine.Action{machine.Enable, machine.Start}, "", rebuildFlags{}},
+	{"stop", "Stop a job until it is started again or the stack is next applied", "stopped", []machine.Action{machine.Stop}, "", rebuildFlags{}},
+	{"restart", "Restart a job", "restarted", []machine.Action{machine.Restart}, "", rebuildFlags{}},
+	{rebuild, "Rebuild a calculator job's totals from the records retained in its topic", "rebuilding", []machine.Action{machine.Enable, machine.Restart}, stack.Popularity, rebuildFlags{}},
 }
 
 func (a commands) jobCommand() *cobra.Command {
@@ -58,20 +52,21 @@ func (a commands) jobCommand() *cobra.Command {
 
 func (a commands) jobVerbCommand(v jobVerb) *cobra.Command {
 	var consent app.Consent
-	var fromSnapshots bool
 	c := &cobra.Command{
 		Use: v.name + " NAME", Short: v.short, Args: app.ExactlyOne,
 		RunE: func(c *cobra.Command, args []string) error {
-			if fromSnapshots {
-				v.request = request.FromSnapshots
+			if err := v.rebuild.check(); err != nil {
+				return exit.Usage(err)
+			}
+			if v.rebuild.keepTotals {
+				v.done = "running with its totals"
 			}
 			return a.job(c.Context(), v, args[0], &consent)
 		},
 	}
 	c.Flags().BoolVarP(&consent.Yes, "yes", "y", false, "skip the confirmation prompt")
 	if v.name == rebuild {
-		consent.DeleteDataFlag(c, "skip the confirmation prompt, and drop the visits that have expired from the totals")
-		c.Flags().BoolVar(&fromSnapshots, "from-snapshots", false, "replace the state with the published totals instead, which include expired visits")
+		v.rebuild.register(c, &consent)
 	}
 	return c
 }
@@ -112,8 +107,8 @@ func (a commands) job(ctx context.Context, v jobVerb, name string, consent *app.
 	if err := a.CheckNoRun(); err != nil {
 		return err
 	}
-	if v.request == request.Rebuild {
-		if err := a.checkRebuildLoss(ctx, s, j, consent); err != nil {
+	if v.name == rebuild && v.rebuild.file() == request.Rebuild {
+		if err := a.checkRebuildLoss(ctx, s, j, v.rebuild.from, consent); err != nil {
 			return err
 		}
 	}
@@ -134,38 +129,7 @@ func (a commands) job(ctx context.Context, v jobVerb, name string, consent *app.
 	})
 }
 
-// lossTimeout allows for reading about a billion records.
-const lossTimeout = 10 * time.Minute
-
-// checkRebuildLoss states how many counted visits a recount would lose. Any loss requires --yes-delete-data.
-func (a commands) checkRebuildLoss(ctx context.Context, s *opsconn.Session, j inventory.Job, consent *app.Consent) error {
-	limited, cancel := timeout.Limit(ctx, lossTimeout)
-	defer cancel()
-	a.Console.Note("comparing the published totals with topic " + j.Topic)
-	var counted, expired int64
-	client, err := s.Client(limited)
-	if err == nil {
-		counted, expired, err = recount.Expired(limited, client, j, recount.IsCompacted(s.Cluster, j))
-	}
-	switch {
-	case ctx.Err() != nil:
-		return context.Cause(ctx)
-	case err != nil:
-		err = fmt.Errorf("cannot determine how many counted visits a rebuild loses: %w", err)
-	case expired > 0:
-		err = fmt.Errorf("a rebuild loses %d of %s, which topic %s no longer has", expired, phrase.Count(counted, "counted visit"), j.Topic)
-	default:
-		a.Console.Note("a rebuild loses 0 of " + phrase.Count(counted, "counted visit"))
-		return nil
-	}
-	if consent.DeleteData {
-		a.Console.Warn(err.Error())
-		return nil
-	}
-	return exit.Usage(hint.Wrap(err, "to replace only a damaged state, run `ops job rebuild %s --from-snapshots`; to accept the loss, pass --yes-delete-data", j.Name))
-}
-
-// changeJob applies a verb to a job's service while holding the machine's lock.
+// changeJob applies a verb to a job's service while holding the machine's lock. It also awaits a rebuild's outcome.
 func (a commands) changeJob(ctx context.Context, v jobVerb, j inventory.Job, m inventory.Machine, log *runlog.Log) error {
 	pool := a.Connections().Machines(opsconn.Interactive())
 	plan := machine.Plan{Machine: m.Name}
@@ -173,9 +137,10 @@ func (a commands) changeJob(ctx context.Context, v jobVerb, j inventory.Job, m i
 		plan.Steps = append(plan.Steps, machine.Step{Phase: machine.Switch, Action: action, Kind: "service", Target: j.Unit})
 	}
 	f := &fleet.Fleet{Pool: pool, Holder: runlog.Begin{}.WithCurrentProcess().Holder()}
-	err := f.Locked(ctx, map[string]remote.Host{m.Name: m.Host}, func() error {
+	var cursor string
+	err := f.Locked(ctx, map[string]remote.Host{m.Name: m.Host}, func() (err error) {
 		if v.name == rebuild {
-			if err := requestRebuild(ctx, pool.On(m.Host), j.Unit, v.request); err != nil {
+			if cursor, err = v.rebuild.send(ctx, pool.On(m.Host), j.Unit); err != nil {
 				return err
 			}
 		}
@@ -183,26 +148,11 @@ func (a commands) changeJob(ctx context.Context, v jobVerb, j inventory.Job, m i
 			log.Write(runlog.Entry{Step: &runlog.Step{Machine: e.Machine, Step: e.Step, Seconds: runlog.Seconds(e.Took)}})
 		})
 	})
+	if err == nil && v.name == rebuild {
+		err = awaitRunning(ctx, pool.On(m.Host), j, cursor)
+	}
 	for _, failed := range runlog.Failures(err) {
 		log.Write(runlog.Entry{Failure: &failed})
-	}
-	return err
-}
-
-// requestRebuild creates a marker file in the calculator's working directory.
-func requestRebuild(ctx context.Context, m remote.Runner, unit, file string) error {
-	const tooOld = 9 // exit code
-	text := `unit=` + remote.Quote(unit) + `
-dir=$(systemctl show --property=WorkingDirectory --value -- "$unit")
-[ -d "$dir" ] || { echo "the working directory of the job does not exist" >&2; exit 1; }
-program=$(systemctl show --property=ExecStart --value -- "$unit" | sed -n 's/^{ path=\([^ ]*\) .*/\1/p')
-grep -qaF ` + file + ` "$program" || { echo "the installed job binary is too old to support this rebuild" >&2; exit ` + fmt.Sprint(tooOld) + `; }
-rm -f "$dir/` + request.Rebuild + `" "$dir/` + request.FromSnapshots + `"
-: >"$dir/` + file + `"
-`
-	_, err := m.Run(ctx, remote.Script{Step: "request a rebuild", Text: text, Root: true})
-	if failed := new(remote.CommandError); errors.As(err, &failed) && failed.ExitCode == tooOld {
-		return hint.Wrap(err, "run `ops up` first")
 	}
 	return err
 }

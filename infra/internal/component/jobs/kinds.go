@@ -9,6 +9,7 @@ import (
 
 	"weir/infra/internal/config"
 	"weir/infra/internal/validate"
+	"weir/provision/job"
 	"weir/provision/kafka/access"
 )
 
@@ -20,7 +21,7 @@ const (
 
 // Suffixes of the topics that a popularity job needs.
 const (
-	snapshotSuffix   = ".popularity"
+	snapshotSuffix   = job.SnapshotSuffix
 	deadLetterSuffix = ".dead-letter"
 )
 

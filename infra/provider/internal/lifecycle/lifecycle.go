@@ -51,6 +51,8 @@ type Resource[A any, C interface {
 	CheckReturned, UnregisterReturned func(ctx context.Context, now *A, previous []*A, machine string) error
 	// Hint returns a warning to show on every change, or "".
 	Hint func(*A) string
+	// Note returns a warning for the plan of an update, or "".
+	Note func(now, was *A) string
 	// Inspect inspects the cluster itself after the machines have been read.
 	Inspect func(ctx context.Context, a *A, seen *Seen)
 	// Done runs after a successful change.
@@ -138,6 +140,9 @@ func (l Resource[A, C, S]) preview(ctx context.Context, a *A, previous []*A, x p
 	}
 	x.leaving, x.uninstaller = departures.Leaving(), l.uninstaller(ctx, a, previous)
 	x.had, x.deletable = installed, allowDeletion(components[A, C](previous))
+	if l.Note != nil && len(previous) > 0 {
+		x.note = l.Note(a, previous[len(previous)-1])
+	}
 	if l.Guard != nil {
 		x.guard = func(ctx context.Context) (Guarded, error) { return l.Guard(ctx, a, previous, departures) }
 	}

@@ -32,6 +32,8 @@ type previewContext struct {
 	known map[string]Shown
 	// guard determines the restart order. It is nil if the machines are independent of each other.
 	guard func(context.Context) (Guarded, error)
+	// note is the result of [Resource.Note]. A guard's notes replace it.
+	note string
 	// pacing is a copy of [Guarded.Pacing].
 	pacing fleet.Pacing
 	// ifNew is [Guarded.IfNew].
@@ -74,7 +76,7 @@ func (e *Env) preview(ctx context.Context, ts Targets, software *Software, x pre
 		err = errors.Join(err, plan.Script(ctx, e.Fleet.Holder, e.packs(software)))
 	}
 	plan.Machines = append(plan.Machines, cleanup...)
-	var harm, remarks string
+	harm, remarks := x.note, ""
 	if g.Notes != nil {
 		harm, remarks = g.Notes(ctx, plan.Order)
 	}

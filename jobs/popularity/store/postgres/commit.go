@@ -120,15 +120,19 @@ func (c *Commit) Apply(ctx context.Context) error {
 
 // Create implements store.Commit. It returns a *store.LostError if another instance has created a state first.
 func (c *Commit) Create(ctx context.Context, id store.Identity) error {
-	return c.store.wrapErr("create state", c.store.transaction(ctx, func(tx pgx.Tx) error {
-		if err := begin(ctx, tx, id, c.positions); err != nil {
+	err := c.store.transaction(ctx, func(tx pgx.Tx) error {
+		if err := c.store.begin(ctx, tx, id, c.positions); err != nil {
 			return err
 		}
 		if err := c.putPages(ctx, tx); err != nil {
 			return err
 		}
 		return c.putBuckets(ctx, tx)
-	}))
+	})
+	if err == nil {
+		c.store.known.Store(&id)
+	}
+	return c.store.wrapErr("create state", err)
 }
 
 // swap updates a partition's position if this instance still owns it under the same epoch. The row stays locked
@@ -198,7 +202,9 @@ func (c *Commit) putLetters(ctx context.Context, tx pgx.Tx) error {
 	for _, d := range c.letters {
 		text, err := json.Marshal(d)
 		if err == nil {
-			_, err = tx.Exec(ctx, `INSERT INTO weir_letter (partition, record_offset, letter) VALUES ($1, $2, $3)`, d.Partition, d.Offset, text)
+			_, err = tx.Exec(ctx, `INSERT INTO weir_letter (partition, record_offset, letter) VALUES ($1, $2, $3)
+				ON CONFLICT (partition, record_offset) DO UPDATE SET letter = $3`, // a truncated log reuses offsets
+				d.Partition, d.Offset, text)
 		}
 		if err != nil {
 			return fmt.Errorf("write dead letters: %w", err)

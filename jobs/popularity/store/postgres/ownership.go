@@ -58,6 +58,9 @@ func (s *Store) Share(ctx context.Context, partitions []int32) (taken map[int32]
 		if err := lock(ctx, tx); err != nil {
 			return err
 		}
+		if err := s.checkIdentity(ctx, tx); err != nil {
+			return err
+		}
 		quota, err := s.join(ctx, tx, partitions)
 		if err != nil {
 			return err

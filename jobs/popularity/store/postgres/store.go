@@ -35,6 +35,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -60,6 +61,8 @@ type Store struct {
 	instance    string
 	location    location
 	tablesExist bool // whether the schema statements succeeded
+	// known is the identity that this instance has last read or written, or nil.
+	known atomic.Pointer[store.Identity]
 	ownership
 	heartbeat heartbeat
 	// Hidden selects the pages that Top and Rank omit. It must be set before they are called.
@@ -163,7 +166,28 @@ func (s *Store) Identity(ctx context.Context) (id store.Identity, found bool, er
 	if errors.Is(err, pgx.ErrNoRows) {
 		return store.Identity{}, false, nil
 	}
+	if err == nil {
+		s.known.Store(&id)
+	}
 	return id, err == nil, s.wrapErr("read state identity", err)
+}
+
+// checkIdentity returns a *store.LostError if another instance has given the state a new ID, or has deleted it, since
+// this one last read or wrote the identity. Otherwise two instances could publish under different IDs.
+func (s *Store) checkIdentity(ctx context.Context, tx pgx.Tx) error {
+	known := s.known.Load()
+	if known == nil {
+		return nil
+	}
+	var id store.Identity
+	err := tx.QueryRow(ctx, `SELECT identity FROM weir_state`).Scan(&id)
+	if err != nil && !errors.Is(err, pgx.ErrNoRows) {
+		return err
+	}
+	if id.State != known.State || id.Published() != known.Published() {
+		return &store.LostError{Reason: "another instance changed the state concurrently"}
+	}
+	return nil
 }
 
 // Begin implements store.Store. If several instances create a state concurrently, the first one wins; the
@@ -173,11 +197,18 @@ func (s *Store) Identity(ctx context.Context) (id store.Identity, found bool, er
 // they hold the old values in memory. The counted offsets are not modified, because only a partition's owner
 // may change them.
 func (s *Store) Begin(ctx context.Context, id store.Identity, positions map[int32]store.Position) error {
-	return s.wrapErr("initialize state", s.transaction(ctx, func(tx pgx.Tx) error { return begin(ctx, tx, id, positions) }))
+	err := s.transaction(ctx, func(tx pgx.Tx) error { return s.begin(ctx, tx, id, positions) })
+	if err == nil {
+		s.known.Store(&id)
+	}
+	return s.wrapErr("initialize state", err)
 }
 
-func begin(ctx context.Context, tx pgx.Tx, id store.Identity, positions map[int32]store.Position) error {
+func (s *Store) begin(ctx context.Context, tx pgx.Tx, id store.Identity, positions map[int32]store.Position) error {
 	if err := lock(ctx, tx); err != nil {
+		return err
+	}
+	if err := s.checkIdentity(ctx, tx); err != nil {
 		return err
 	}
 	var state string

@@ -55,7 +55,7 @@ func rebuildsLast(all []report.Finding) []report.Finding {
 }
 
 // Remaining records the cluster's health, and the findings that no recorded problem explains. Unless the cluster is healthy,
-// the report has a problem afterwards. A report without problems also gets the checks' warnings.
+// the report has a problem afterwards. A report without problems also gets all checks' warnings.
 func (r *Report) Remaining(checks report.Report, health *report.Health) {
 	if r.failed("cluster", "id") { // the checks describe another cluster
 		return
@@ -77,8 +77,10 @@ func (r *Report) Remaining(checks report.Report, health *report.Health) {
 	if health.State != report.Healthy && r.Conclude().Well {
 		r.add("cluster", "health", Bad, health.Summary, "for the details, run `ops verify`")
 	}
-	if r.Conclude().Well { // otherwise, they would distract from the problems
-		for _, c := range checks.Checks {
+	well := r.Conclude().Well
+	for _, c := range checks.Checks {
+		// Other warnings would distract from the problems. An outage is when a job's input has a break.
+		if well || c.Name == "jobs" {
 			for _, warning := range c.MergedWarnings() {
 				r.Advise("cluster", c.Name, warning, "")
 			}

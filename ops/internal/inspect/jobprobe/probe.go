@@ -13,6 +13,7 @@ import (
 	"weir/jobs/popularity/request"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/inventory"
+	jobspec "weir/provision/job"
 	"weir/provision/machine/unit"
 	"weir/provision/remote"
 	"weir/provision/remote/timeout"
@@ -42,6 +43,11 @@ func Supports(job inventory.Job) bool { return job.Kind == "producer" || job.Kin
 // Rebuild returns the fix for a calculator whose state is unusable.
 func Rebuild(job inventory.Job) string {
 	return "`ops job rebuild " + job.Name + "`, which recounts only the records that topic " + job.Topic + " still retains"
+}
+
+// Republish returns the fix for a calculator whose snapshot topic differs from its state.
+func Republish(job inventory.Job) string {
+	return "`ops job rebuild " + job.Name + " --keep-totals`, which publishes the totals again"
 }
 
 // FromSnapshots returns the fix for a calculator whose files are damaged.
@@ -104,8 +110,19 @@ func evaluate(job inventory.Job, output string) (Problem, error) {
 	if cause, damaged := strings.CutSuffix(message, "; "+request.DamageAdvice); damaged {
 		return Problem{cause, FromSnapshots(job)}, nil
 	}
+	if cause, otherTopic := strings.CutSuffix(message, "; "+request.ChoiceAdvice); otherTopic {
+		return Problem{cause, jobspec.NewTopicAdvice(job.Name)}, nil
+	}
+	if cause, fenced := strings.CutSuffix(message, "; "+request.FencedAdvice); fenced {
+		return Problem{cause, Republish(job) + ", after you have stopped the other calculator"}, nil
+	}
 	if strings.Contains(message, request.RebuildCommand) {
-		return Problem{strings.ReplaceAll(message, request.RebuildCommand, "`ops job rebuild "+job.Name+"`"), Rebuild(job)}, nil
+		return Problem{named(message, job), Rebuild(job)}, nil
 	}
 	return Problem{Found: message}, nil
+}
+
+// named puts the job's name into the commands of a calculator's message.
+func named(message string, job inventory.Job) string {
+	return strings.ReplaceAll(message, "`ops job rebuild NAME", "`ops job rebuild "+job.Name)
 }

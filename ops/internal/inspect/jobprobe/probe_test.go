@@ -8,6 +8,7 @@ import (
 
 	"weir/jobs/popularity/request"
 	"weir/provision/inventory"
+	"weir/provision/job"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
 )
@@ -35,6 +36,7 @@ func TestRun(t *testing.T) {
 		rebuild = "`ops job rebuild top`"
 	)
 	refusal := `time=1 level=ERROR msg=stopped error="` + strings.Repeat(`a \"long\" cause `, 50) + request.RebuildAdvice + "\"\n" + exit
+	advising := func(advice string) string { return strings.Replace(refusal, request.RebuildAdvice, "; "+advice, 1) }
 	for _, c := range []struct{ name, damage, journal, found, fix string }{
 		{"intact", "", start + loaded, "", ""},
 		{"unrelated file", "touch job/notes; chmod 0 job/notes", "", "", ""},
@@ -46,6 +48,8 @@ func TestRun(t *testing.T) {
 		{"refusal at the start", "", start + refusal + start, rebuild + " (or run once with --rebuild if the job is not managed by weir)", rebuild},
 		{"refusal after loading", "", start + loaded + refusal + start + loaded, `a "long" cause`, rebuild},
 		{"damaged", "", start + strings.Replace(refusal, request.RebuildAdvice, "; "+request.DamageAdvice, 1), "cause", "top --from-snapshots"},
+		{"another topic", "", start + advising(request.ChoiceAdvice), "cause", "top --keep-totals --from"},
+		{"fenced", "", start + advising(request.FencedAdvice), "cause", "top --keep-totals`"},
 		{"recovered", "", start + refusal + start + loaded, "", ""},
 		{"killed after a recovery", "", start + refusal + start + loaded + exit, "", ""},
 		{"another error", "", start + "time=1 level=ERROR msg=failed error=\"no space\" next=\"free it\"\n" + exit, "no space; free it", ""},
@@ -64,5 +68,12 @@ func TestRun_FailsIfAToolFails(t *testing.T) {
 		if got, err := probeAfter(t, tool+"() { return 1; }", ""); err == nil {
 			t.Errorf("%s: got %+v, want an error", tool, got)
 		}
+	}
+}
+
+// provision must not import the jobs.
+func TestTakeOverRequest_HasOneName(t *testing.T) {
+	if job.TakeOverRequest != request.TakeOver {
+		t.Errorf("got %s in an update, want %s", job.TakeOverRequest, request.TakeOver)
 	}
 }

@@ -63,7 +63,8 @@ func (c Calculator) do(ctx context.Context, method, path string, out any) error 
 	client := &http.Client{Transport: &http.Transport{DialContext: c.Machine.DialContext, DisableKeepAlives: true}}
 	response, err := client.Do(r)
 	if err != nil {
-		return fmt.Errorf("query job %s on %s: %w", c.Job.Name, c.Job.Machine, err)
+		err = fmt.Errorf("job %s on %s is down or unreachable: %w", c.Job.Name, c.Job.Machine, err)
+		return hint.Wrap(err, "run `ops doctor` to find the cause")
 	}
 	defer response.Body.Close()
 	text, err := io.ReadAll(io.LimitReader(response.Body, maxResponseBytes))

@@ -172,7 +172,8 @@ func (c *checker) recountIncrements(ctx context.Context, client sarama.Client, w
 func (c *checker) wrongTotals(job inventory.Job, partition int32, from, until int64, diff string) report.Finding {
 	f := c.jobFinding(job, "totals that match an independent recount", "partition %d, offsets %d to %d: %s", partition, from, until, diff)
 	if job.Kind == kindCalculator {
-		f.Next = "look for the cause with `ops job logs " + job.Name + "`, then run " + jobprobe.Rebuild(job)
+		f.Next = jobprobe.Republish(job) + "; if they still differ, look for the cause with `ops job logs " +
+			job.Name + "`, then run " + jobprobe.Rebuild(job)
 	}
 	return f
 }

@@ -35,6 +35,9 @@ func (c *checker) compareTotals(ctx context.Context, client sarama.Client, a, b 
 		behind, ahead := a, b
 		if one := b.Spans.ByPartition[p]; one == nil {
 			continue
+		} else if one.HasBreaks() || a.Spans.ByPartition[p].HasBreaks() {
+			why = "the input has had a break"
+			continue
 		} else if one.First != a.Spans.ByPartition[p].First {
 			why = "they started counting at different offsets"
 			continue

@@ -87,9 +87,13 @@ func (c *checker) reportRecount(w *recount.Watch, results []recount.Result, r *r
 		if one.Difference != "" {
 			r.fail(c.wrongTotals(w.Job, m.Partition, one.From, m.NextOffset, one.Difference))
 		}
-		if one.From == m.FirstOffset {
+		for _, b := range m.Breaks.All() {
+			r.note("job %s: %s", w.Job.Name, b.Warning())
+		}
+		if one.From == m.FirstOffset && m.Breaks == nil {
 			whole++
-		} else {
+		}
+		if one.From != m.FirstOffset {
 			r.note("job %s: offsets %d to %d of partition %d have expired, so their part of the totals cannot be proved", w.Job.Name, m.FirstOffset, one.From, m.Partition)
 		}
 	}

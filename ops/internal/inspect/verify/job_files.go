@@ -3,15 +3,18 @@ package verify
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"strings"
 	"time"
 
 	"weir/jobs/popularity/request"
+	"weir/jobs/popularity/snapshot"
 	"weir/ops/internal/inspect/jobprobe"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/inventory"
+	"weir/provision/message/phrase"
 	"weir/provision/remote"
 )
 
@@ -63,6 +66,8 @@ func (c *checker) checkJobFiles(ctx context.Context, job inventory.Job, r *recor
 type stateResponse struct {
 	code int
 	text string
+	// breaks describes the recent breaks in the input, if code is http.StatusOK.
+	breaks []string
 }
 
 // queryState has a running calculator compare its files with the data that it has written.
@@ -70,7 +75,24 @@ func (c *checker) queryState(ctx context.Context, job inventory.Job) (stateRespo
 	const maxTextBytes = 1000
 	code, body, err := c.Get(ctx, job.Machine, job.MetricsAddress, request.StatePath)
 	text := remote.Plain(strings.TrimSpace(string(body[:min(len(body), maxTextBytes)])))
-	return stateResponse{code, text}, err
+	response := stateResponse{code: code, text: text}
+	for _, line := range strings.Split(strings.TrimSpace(string(body)), "\n")[1:] {
+		response.breaks = append(response.breaks, remote.Plain(line[:min(len(line), maxTextBytes)]))
+	}
+	return response, err
+}
+
+func warnOfBreaks(job inventory.Job, breaks []string, r *recorder) {
+	const shown = 3
+	if len(breaks) == 0 {
+		return
+	}
+	text := strings.Join(breaks[:min(len(breaks), shown)], "; ")
+	if len(breaks) > shown {
+		text += "; and " + phrase.Count(len(breaks)-shown, "more partition")
+	}
+	r.warn(fmt.Sprintf("job %s kept its totals after a break in topic %s: %s; this warning lasts %.0f hours (%s)",
+		job.Name, job.Topic, text, snapshot.WarningPeriod.Hours(), "docs/your-site.md#breaks-in-the-input"))
 }
 
 // evalState returns the problem that a calculator has found with its files.
@@ -78,7 +100,9 @@ func evalState(job inventory.Job, state pending[stateResponse], r *recorder) (jo
 	response, err := state()
 	code, text := response.code, response.text
 	switch {
-	case err != nil, code == http.StatusOK:
+	case err != nil:
+	case code == http.StatusOK:
+		warnOfBreaks(job, response.breaks, r)
 	case code == request.StatusDamaged:
 		return jobprobe.Problem{Found: "its state is damaged, and the totals are only in memory: " + text, Fix: jobprobe.FromSnapshots(job)}, nil
 	case code == http.StatusNotFound:

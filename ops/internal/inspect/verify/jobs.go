@@ -30,7 +30,7 @@ const (
 // page. It covers all retained records if time permits or with --recount-all, and otherwise only the
 // latest increments. Visits that have expired cannot be proved. The summary states how many records the totals omit.
 // A calculator that is catching up, or that waits for its `snapshot-interval`, passes.
-// It warns if most recent records are rejected.
+// It warns if most recent records are rejected, and for 24 hours after a break in the input.
 // Spark and Go jobs that count the same topic must have equal totals at
 // equal offsets. The files of producers and Go calculators must also allow a restart.
 func checkJobs(whole context.Context, c *checker, r *recorder) {

@@ -10,6 +10,7 @@ import (
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/ops/internal/ui/table"
+	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/startcheck"
 	"weir/provision/message/phrase"
@@ -36,7 +37,25 @@ func checkLostRecords(ctx context.Context, c *checker, r *recorder) {
 	for _, l := range lost {
 		r.note("lost at %s: %s", l.Time.Format(time.RFC3339), l.Shortfall)
 	}
-	r.fail(evalLostRecords(strings.Join(brokerMachines(c.cluster), ", "), lost)...)
+	for _, f := range evalLostRecords(strings.Join(brokerMachines(c.cluster), ", "), lost) {
+		r.fail(withCalculatorHint(f, c.cluster.Jobs))
+	}
+}
+
+// withCalculatorHint extends the hint of a finding about a calculator's input or snapshot topic.
+func withCalculatorHint(f report.Finding, jobs []inventory.Job) report.Finding {
+	for _, j := range jobs {
+		switch {
+		case j.Kind != kindCalculator:
+		case j.Topic == f.Topic:
+			f.Next += "; visits that job " + j.Name + " has already counted would count twice"
+			return f
+		case j.SnapshotTopic == f.Topic:
+			f.Next += "; nothing needs to be resent here, because job " + j.Name + " publishes its totals again"
+			return f
+		}
+	}
+	return f
 }
 
 func (c *checker) readCheckpoints(ctx context.Context, r *recorder) []startcheck.Checkpoint {

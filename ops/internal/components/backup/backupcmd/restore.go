@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"weir/infra/stack"
 	"weir/jobs/backup/restore"
 	"weir/jobs/backup/store"
 	"weir/ops/internal/app"
@@ -19,6 +20,7 @@ import (
 	"weir/ops/internal/exit"
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
+	"weir/provision/job"
 	"weir/provision/kafka/data/internaltopic"
 	"weir/provision/message/hint"
 	"weir/provision/message/phrase"
@@ -101,6 +103,7 @@ func (a commands) restore(ctx context.Context, o backup.Opened, r restore.Reques
 	}
 	shown := map[*restore.Topic]int{}
 	a.warn(plan, shown)
+	a.warnOfCalculators(o.Session.Cluster, plan)
 	if r.At.IsZero() && o.Stopped(ctx) {
 		a.Console.Warn(o.StoppedText() + "; newer records are not restored\n" + hint.Line("if the cluster still has the topic, first start the service with `ops repair`, or restart it if it hangs (docs/runbooks.md#a-backup-is-failing)"))
 	}
@@ -159,6 +162,18 @@ func (a commands) warn(plan []*restore.Topic, shown map[*restore.Topic]int) {
 			a.Console.Warn(t.Target + ": " + table.Clean(warning))
 		}
 		shown[t] = len(t.Warnings)
+	}
+}
+
+// warnOfCalculators names the choice that a restored input requires, because its visits may have been counted.
+func (a commands) warnOfCalculators(c inventory.Cluster, plan []*restore.Topic) {
+	for _, j := range c.Jobs {
+		restored := slices.ContainsFunc(plan, func(t *restore.Topic) bool { return t.Target == j.Topic })
+		if restored && j.Kind == stack.Popularity {
+			const format = "%s: job %s may have counted these visits, and stops if the topic is recreated\n%s"
+			next := hint.Line("stop the job before the restore; afterward, run " + job.NewTopicAdvice(j.Name))
+			a.Console.Warn(fmt.Sprintf(format, j.Topic, j.Name, next))
+		}
 	}
 }
 

@@ -105,6 +105,9 @@ func (s *span) SameGrammar(other *span) bool {
 	return max(s.NewRecount().strictUntil, s.First) == max(other.NewRecount().strictUntil, other.First)
 }
 
+// HasBreaks reports whether the calculator's totals can differ from a recount up to Until.
+func (s *span) HasBreaks() bool { return s.marker.Breaks != nil }
+
 // Records returns the number of offsets in the span.
 func (s *span) Records() int64 { return s.Until - s.From }
 

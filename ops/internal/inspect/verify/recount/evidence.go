@@ -19,12 +19,14 @@ type Evidence struct {
 	// newest is the latest event time in Unix milliseconds. Kafka 0.8 has no timestamps.
 	newest int64
 	lag    Lag
+	// broken is true if the input has had a break, so that expired also includes visits that it has lost.
+	broken bool
 }
 
 func evidenceOf(m snapshot.Marker, r *Recount, newest int64) Evidence {
 	return Evidence{
 		counted: m.Total.N, visits: int64(r.Good), rejected: max(m.Rejected, int64(r.Bad)), pages: map[string]bool{},
-		newest: cmp.Or(m.Latest, newest),
+		newest: cmp.Or(m.Latest, newest), broken: m.Breaks != nil,
 	}
 }
 
@@ -69,6 +71,7 @@ func (e *Evidence) Add(other Evidence) {
 	}
 	e.counted, e.visits, e.expired = e.counted+other.counted, e.visits+other.visits, e.expired+other.expired
 	e.rejected += other.rejected
+	e.broken = e.broken || other.broken
 	e.newest = max(e.newest, other.newest)
 	e.lag.Uncounted += other.lag.Uncounted
 	e.lag.Unpublished += other.lag.Unpublished
@@ -108,5 +111,9 @@ func (e Evidence) extent() string {
 			proved++
 		}
 	}
-	return fmt.Sprintf("%s, %d expired and cannot be proved, totals proved for %d of %s", part, e.expired, proved, pages)
+	gone := fmt.Sprintf("%d expired", e.expired)
+	if e.broken {
+		gone += " or were affected by a break,"
+	}
+	return fmt.Sprintf("%s, %s and cannot be proved, totals proved for %d of %s", part, gone, proved, pages)
 }

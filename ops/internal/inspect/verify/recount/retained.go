@@ -124,6 +124,9 @@ func readRetained(
 }
 
 func (a *audit) add(r *fetch.Record) {
+	if a.marker.Breaks.Covers(r.Offset) { // it may or may not have been counted
+		return
+	}
 	if r.Offset < a.marker.NextOffset {
 		if a.counted.Add(r.Offset, r.Value) {
 			a.newest = max(a.newest, r.Time)
@@ -135,10 +138,7 @@ func (a *audit) add(r *fetch.Record) {
 
 // result compares the totals at the marker. If records are gone, a page may exceed its recount by what valid visits can add.
 func (a *audit) result(e Evidence, compacted bool) Result {
-	m, total, gone := a.marker, newTotals(), a.from-a.marker.FirstOffset
-	if compacted {
-		gone = m.NextOffset - m.FirstOffset - int64(a.counted.Good)
-	}
+	m, total, gone := a.marker, newTotals(), a.maxGone(compacted)
 	claimed := make(map[string]*totals, len(a.pages))
 	for id, page := range a.pages {
 		t := TotalsOf(page.Sums)
@@ -167,6 +167,21 @@ func (a *audit) result(e Evidence, compacted bool) Result {
 	return Result{m, a.from, diff, e}
 }
 
+// maxGone returns how many counted visits the recount can have missed.
+func (a *audit) maxGone(compacted bool) int64 {
+	m, until := a.marker, a.from
+	gone := until - m.FirstOffset
+	if compacted {
+		until = m.NextOffset
+		gone = until - m.FirstOffset - int64(a.counted.Good)
+	}
+	for _, b := range m.Breaks.All() {
+		skipped := max(0, min(b.Until, until)-max(b.From, m.FirstOffset))
+		gone += b.Unprovable - skipped
+	}
+	return gone
+}
+
 // exceedsByVisits reports whether t could be u plus one or more valid visits.
 func (t *totals) exceedsByVisits(u *totals) bool {
 	more := t.n - u.n
@@ -191,7 +206,7 @@ func Expired(ctx context.Context, client sarama.Client, job inventory.Job, compa
 		switch {
 		case !w.isInput(m.Position):
 			expired += m.Total.N
-		case compacted || m.FirstOffset < w.Input.Start[p] || m.NextOffset > w.Input.End[p]:
+		case compacted || m.Breaks != nil || m.FirstOffset < w.Input.Start[p] || m.NextOffset > w.Input.End[p]:
 			m.NextOffset = min(m.NextOffset, w.Input.End[p])
 			only := snapshotlog.Contents{Markers: snapshotlog.Markers{p: m}}
 			a, err := readRetained(ctx, client, only, p, w.Input.Start[p], new(Progress))

@@ -63,3 +63,29 @@ func TestEvidence_Summary(t *testing.T) {
 		}
 	}
 }
+
+// The calculator counted a, lost and lost. The log then lost all but a, and got "skipped" and "new".
+func TestAudit_AfterBreak(t *testing.T) {
+	type visits map[string]int64
+	for want, counted := range map[string]visits{
+		"2 of 4 visits recounted, 2 expired or were affected by a break": {"a": 1, "lost": 2, "new": 1},
+		"at most 2 have expired":    {"a": 1, "lost": 2, "new": 2},
+		`page "new": published n=0`: {"a": 1, "lost": 2},
+	} {
+		m := snapshot.Marker{Position: snapshot.Position{NextOffset: 3}, Pages: len(counted), Grammar: behavior.Grammar}
+		m.Breaks = m.Breaks.With(snapshot.Break{Kind: snapshot.Truncated, From: 1, Until: 2, Unprovable: 2})
+		published := map[string]snapshot.Page{}
+		for page, n := range counted {
+			published[page] = snapshot.Page{Next: 3, Sums: behavior.Sums{N: n}}
+			m.Total.N += n
+		}
+		a := newAudit(m, published, 0)
+		for offset, page := range []string{"a", "skipped", "new"} {
+			a.add(&fetch.Record{Offset: int64(offset), Value: []byte(page + "|0|0|0")})
+		}
+		r := a.result(evidenceOf(m, a.counted, a.newest), false)
+		if got := cmp.Or(r.Difference, r.Evidence.Summary(time.Now())); !strings.Contains(got, want) {
+			t.Errorf("%v: got %q, want %q", counted, got, want)
+		}
+	}
+}
