@@ -128,6 +128,26 @@ func (a *App) DeclaredConfig(ctx context.Context, p drive.Project) (stack.Config
 	return s.ComponentConfig(ctx, src)
 }
 
+// ConfigWithoutKeys is like DeclaredConfig, but also succeeds on a host that lacks the files for logging in.
+func (a *App) ConfigWithoutKeys(ctx context.Context, p drive.Project) (stack.Config, error) {
+	config, declaredErr := a.DeclaredConfig(ctx, p)
+	if declaredErr == nil || a.SelectsClusterResource() {
+		return config, declaredErr
+	}
+	text, err := os.ReadFile(p.StackFile(a.Stack))
+	if err != nil {
+		return config, declaredErr
+	}
+	src := source(p, a.Stack)
+	src.Exists = nil
+	src.Unpinned = true
+	config, err = stack.ParseFile(src, text)
+	if err != nil {
+		return config, declaredErr
+	}
+	return config, nil
+}
+
 // ParseConfig parses the contents of a stack file.
 func ParseConfig(p drive.Project, name string, text []byte) (stack.Config, error) {
 	return stack.ParseFile(source(p, name), text)

@@ -49,7 +49,7 @@ contents, and deletes a corrupt file. To copy it, run:
 			if err != nil {
 				return err
 			}
-			config, err := a.DeclaredConfig(c.Context(), p)
+			config, err := a.ConfigWithoutKeys(c.Context(), p)
 			if err != nil {
 				return err
 			}
