@@ -53,7 +53,7 @@ var coverage = []struct{ feature, tests string }{
 		"Article_ClusterMatchesToTheLetter/distance, " + smoke + "/rolling restart, " + smoke + "/distant preview",
 	},
 	{"SSH rate limits and `MaxSessions 2`", "SSH_CommandsStayBelowRateLimit, SSH_CommandsWorkWithTwoSessions"},
-	{"Preflight, SSH methods and offline installation", "Preflight_ReportsMachineAndCheck, SSH_MachineIsReachedByEveryMethod, Install_OfflineWithNetworkRefused"},
+	{"Preflight, SSH methods and offline installation", "Preflight_ReportsMachineAndCheck, SSH_MachineIsReachedByEveryMethod, Install_OfflineWithNetworkRefused, Offline_BehindJumpHost"},
 	{"Adding, replacing and removing machines", "TestInterruptions/replacement, TestReplaceMachine_UnderLoad_Soak, TestUp_RebalancesWhenScaling_Soak"},
 	{"Rebalancing and reassignment", "TestInterruptions/rebalance, TestSoakReassignment, TestTraffic_BalancesSkewedLoad_Soak"},
 	{"Maintenance", "TestMaintenance_Scenarios, TestMaintenance_Soak"},

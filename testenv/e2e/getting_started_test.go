@@ -32,8 +32,7 @@ apt-get update -qq && apt-get install -qq kcat`)
 		create = replaceOnce(t, create, `--machine .*`, "--machine db-1="+server.Address)
 		create = replaceOnce(t, create, `.*# only if sudo requires a password`, "")
 		d.atTerminal(t, create, "yes\n")
-		// By default, the broker's heap would be a quarter of the host's memory.
-		d.run(t, `sed -i 's|^      version: .*|&\n      heap: 384m\n      jvmOptions: "`+quickJVM+` -XX:SharedArchiveFile=/var/cache/weir/kafka-4.4.0.jsa"|' /root/kafka/Pulumi.prod.yaml`)
+		d.limitHeap(t, "/root/kafka/Pulumi.prod.yaml")
 		wantAll(t, d.atTerminal(t, inGuideProject+declare+install, "yes\n"), "cluster prod is healthy")
 	})
 	step(t, "write and read with Python", func(t *testing.T) {

@@ -19,6 +19,7 @@ var manualSections = map[string]struct {
 	"### A lost broker still has partitions": {"disaster-recovery.md", "sh", 6},
 	"### Write a ZooKeeper snapshot":         {"disaster-recovery.md", "sh", 1},
 	"### Restore a ZooKeeper ensemble":       {"disaster-recovery.md", "sh", 1},
+	"## Offline (air-gapped) installation":   {"pulumi.md", "sh", 3},
 	"## Go programs":                         {"pulumi.md", "go", 1},
 	"## YAML programs":                       {"pulumi.md", "yaml", 1},
 	"## YAML":                                {"pulumi-cluster.md", "yaml", 1},

@@ -4,8 +4,12 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"testing"
+
+	"weir/provision/release"
+	"weir/testenv"
 )
 
 // The machine has no default route, the cache is empty, and all outbound requests go to a local server that
@@ -36,6 +40,47 @@ func testInstall_OfflineWithNetworkRefused(t *testing.T) {
 	if n := door.Load(); n > 0 {
 		t.Errorf("got %d connections, want none, because the software was fetched before", n)
 	}
+}
+
+// The manual's commands install a cluster from a workstation without internet access, through a jump host. They run
+// against one machine instead of three.
+func testOffline_BehindJumpHost(t *testing.T) {
+	const carried = "/media/usb/weir"
+	guide := fromManual(t, "## Offline (air-gapped) installation")
+	create, download, install := guide[0], guide[1], guide[2]
+	d := newWorkstation(t, tempMachine(t, 51))
+	gate, server := tempMachine(t, 52), tempMachine(t, 53)
+
+	step(t, "prepare the machines", func(t *testing.T) {
+		d.install(t, buildPackages(t, "", "deb"))
+		d.upload(t, "/usr/local/bin", filepath.Dir(findPulumi(t)), "pulumi")
+		d.login(t, []testenv.Machine{server})
+		d.run(t, "cd /root/.ssh && mv machines id_ed25519 && rm known_hosts; ip route del default")
+		on(t, gate, "ip route del default")
+		on(t, server, "ip route del default; iptables -w -I INPUT -s "+d.Address+" -j DROP")
+	})
+	step(t, "write the stack file", func(t *testing.T) {
+		create = replaceOnce(t, create, `--user admin`, "--user ops")
+		create = replaceOnce(t, create, `guest@gate.example.org`, "ops@"+gate.Address)
+		create = replaceOnce(t, create, `--machine .*`, "--machine db-1="+server.Address)
+		d.atTerminal(t, create, "yes\nyes\n")
+		d.limitHeap(t, "/root/kafka/Pulumi.prod.yaml")
+	})
+	step(t, "download on a host without the SSH key", func(t *testing.T) {
+		cache, err := release.DefaultDir()
+		if err != nil {
+			t.Fatal(err)
+		}
+		online := newProject(t, "prod").withEnv("HOME="+t.TempDir(), "WEIR_CACHE="+cache)
+		online.setFile(t, d.run(t, "cat /root/kafka/Pulumi.prod.yaml"))
+		dir := t.TempDir()
+		args := strings.Fields(replaceOnce(t, download, carried, dir))[1:]
+		wantAll(t, online.mustOps(t, 0, args...).stderr, "these OS packages are not included")
+		d.upload(t, carried, dir, ".")
+	})
+	step(t, "install", func(t *testing.T) {
+		wantAll(t, d.atTerminal(t, inGuideProject+install, "yes\n"), "cluster prod is healthy")
+	})
 }
 
 // refuseNetwork points Maven and the proxy environment variables at a local port that closes every connection

@@ -47,8 +47,7 @@ func testPackage_WorksWithoutCheckout(t *testing.T) {
 			machines += " --machine " + m.Address
 		}
 		d.run(t, in+"ops init shop --user root --key /root/.ssh/machines --known-hosts /root/.ssh/known_hosts"+machines)
-		// By default, each broker's heap would be a quarter of the host's memory.
-		d.run(t, `sed -i 's|^      version: .*|&\n      heap: 384m\n      jvmOptions: "`+quickJVM+` -XX:SharedArchiveFile=/var/cache/weir/kafka-4.4.0.jsa"|' /root/our/kafka/Pulumi.shop.yaml`)
+		d.limitHeap(t, "/root/our/kafka/Pulumi.shop.yaml")
 		wantAll(t, d.run(t, in+"ops preview"), "create Kafka")
 		output := d.run(t, in+"ops up --yes")
 		wantAll(t, output, "ops status")
@@ -145,6 +144,13 @@ func (d workstation) install(t *testing.T, packages string) {
 	t.Helper()
 	d.upload(t, "/root/package", packages, ".")
 	d.run(t, "cd /root/package && sha256sum --check --quiet SHA256SUMS && dpkg --install *.deb && rm -r /root/package")
+}
+
+// limitHeap edits a new stack file, whose brokers would each take a quarter of the host's memory.
+func (d workstation) limitHeap(t *testing.T, stackFile string) {
+	t.Helper()
+	const options = quickJVM + " -XX:SharedArchiveFile=/var/cache/weir/kafka-4.4.0.jsa"
+	d.run(t, `sed -i 's|^      version: .*|&\n      heap: 384m\n      jvmOptions: "`+options+`"|' `+stackFile)
 }
 
 // login installs the machines' SSH private key and host keys on the workstation.

@@ -76,6 +76,7 @@ func TestAdopt(t *testing.T) {
 func TestPackage(t *testing.T) {
 	t.Run("Package_WorksWithoutCheckout", testPackage_WorksWithoutCheckout)
 	t.Run("GettingStarted_RoundTrip", testGettingStarted_RoundTrip)
+	t.Run("Offline_BehindJumpHost", testOffline_BehindJumpHost)
 }
 
 // TestSecured uses a KRaft cluster that requires authentication.
