@@ -31,7 +31,8 @@ func TestModule(t *testing.T) {
 		const script = `weir=$(cd ../.. && pwd); mkdir "$0/ours"; cd "$0/ours"; cp "$weir/go.mod" "$weir/go.sum" .
 go mod edit -module ours -dropreplace github.com/charmbracelet/bubbletea
 go mod edit -require weir@v0.0.0 -replace "weir=$weir"
-go list -find -mod=mod -f '{{.Module.Path}}' weir/ops/testcluster weir/infra/weir`
+go list -find -mod=mod -f '{{.Module.Path}}' weir/ops/testcluster weir/infra/weir >modules 2>errors || cat errors
+cat modules`
 		if got := run(t, script); got != "weir\nweir\n" {
 			t.Errorf("got %q, want both packages from module weir", got)
 		}
