@@ -21,10 +21,17 @@ type CustomProgramError struct {
 	Stack string
 	// Declared lists those resources and outputs, such as "User shop" and "output team".
 	Declared []string
+	// ownProject is true if weir did not write the project, whose Pulumi CLI therefore finds the state already.
+	ownProject bool
 }
 
 func (e *CustomProgramError) Error() string {
-	return fmt.Sprintf("no changes were made: stack %s contains items from another Pulumi program that ops would remove (%s); run eval \"$(`ops stack env --stack %[1]s`)\" and manage this stack with pulumi preview, up and destroy", e.Stack, phrase.JoinTruncated(e.Declared, maxListedOthers))
+	next := "manage this stack with pulumi preview, up and destroy"
+	if !e.ownProject {
+		next = "run eval \"$(`ops stack env --stack " + e.Stack + "`)\" and " + next
+	}
+	const format = "no changes were made: stack %s contains items from another Pulumi program that ops would remove (%s); %s"
+	return fmt.Sprintf(format, e.Stack, phrase.JoinTruncated(e.Declared, maxListedOthers), next)
 }
 
 // maxListedOthers limits how many resources and outputs the error message lists.
@@ -52,7 +59,7 @@ func (s *Stack) CheckCustomProgram() error {
 	if others == nil {
 		return nil
 	}
-	return &CustomProgramError{s.Name, others}
+	return &CustomProgramError{Stack: s.Name, Declared: others, ownProject: s.Project.HasOwnProgram()}
 }
 
 // ourOutputs returns the names that weir uses among the outputs of the stack resource.
