@@ -41,7 +41,7 @@ func Write(w io.Writer, top web.Top, style table.Style) error {
 		state += "\n" + style.Bad("this view may omit visits that had expired when the calculator was recovered")
 	}
 	if top.Break != nil {
-		state += "\n" + style.Bad("the totals were kept after a break in the input: "+top.Break.Warning())
+		state += "\n" + style.Bad("the totals were kept after the latest break in the input: "+top.Break.Warning())
 	}
 	_, err := fmt.Fprintln(w, "\n"+state)
 	return err
