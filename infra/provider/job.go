@@ -12,9 +12,15 @@ import (
 	"weir/infra/internal/carry"
 	"weir/infra/provider/internal/lifecycle"
 	"weir/infra/provider/internal/recorder"
+	"weir/infra/provider/internal/update"
 	"weir/provision/job"
 	"weir/provision/kafka/client/login"
 	"weir/provision/machine/properties"
+)
+
+const (
+	jobKind      update.Kind = "Job"
+	sparkJobKind update.Kind = "SparkJob"
 )
 
 // Job is a static binary that runs on a machine as a systemd service.

@@ -27,8 +27,10 @@ import (
 )
 
 // Verifier runs the checks of ops verify until they pass or the cluster has had time to settle. It returns their report for display.
+// removedJobs lists the units of the jobs that the engine deletes afterwards.
 type Verifier func(
-	ctx context.Context, n *network.Network, c inventory.Cluster, logins map[string]adminapi.Login, status func(string),
+	ctx context.Context, n *network.Network, c inventory.Cluster, logins map[string]adminapi.Login,
+	removedJobs []string, status func(string),
 ) (report string, healthy bool, err error)
 
 // Verification is the phase that ends an update with the checks of ops verify, if the update has changed the cluster or the last
@@ -88,13 +90,14 @@ func (v Verification) run(ctx context.Context, a VerificationArgs, last Verifica
 		return state, fmt.Errorf("inventory: %w", err)
 	}
 	recorder.From(ctx).RedactStrings(c.Secrets()...)
-	err := v.check(ctx, c)
+	removedJobs := v.removedJobs(ctx, c, last)
+	err := v.check(ctx, c, removedJobs)
 	if err == nil {
 		return state, nil
 	}
 	state.FailedAt = new(time.Now().UTC().Format(time.RFC3339))
 	if removed := v.removals(ctx, c.Name, last); len(removed) > 0 && ctx.Err() == nil {
-		v.postpone(ctx, c, removed)
+		v.postpone(ctx, c, removed, removedJobs)
 		recorder.Warn(ctx, "the cluster is not verified; the checks run again after the removal of topics and users")
 		return state, nil
 	}
@@ -109,7 +112,7 @@ func (v Verification) review(ctx context.Context, applied, declared string) {
 	}
 }
 
-func (v Verification) check(ctx context.Context, c inventory.Cluster) error {
+func (v Verification) check(ctx context.Context, c inventory.Cluster, removedJobs []string) error {
 	if deferred := v.deferred(ctx); len(deferred) > 0 {
 		return hint.Wrap(fmt.Errorf("the cluster is not as declared:\n  %s", strings.Join(deferred, "\n  ")), "check it with `ops doctor`, then run `ops up` again")
 	}
@@ -122,7 +125,7 @@ func (v Verification) check(ctx context.Context, c inventory.Cluster) error {
 	}
 	recorder.Status(ctx, "running the checks")
 	note := func(text string) { recorder.Status(ctx, text) }
-	report, healthy, err := v.env.CLI.Verify(ctx, v.env.Network, c, logins, note)
+	report, healthy, err := v.env.CLI.Verify(ctx, v.env.Network, c, logins, removedJobs, note)
 	if err == nil && !healthy {
 		err = errors.New("the changes were applied, but the cluster failed its checks:\n" + report)
 	}
@@ -146,6 +149,27 @@ func (v Verification) deferred(ctx context.Context) (all []string) {
 		}
 	}
 	return slices.Sorted(slices.Values(all))
+}
+
+// removedJobs returns the units of the jobs that the engine has yet to delete. Without a refresh, the last inventory
+// lists the candidates.
+func (v Verification) removedJobs(ctx context.Context, c inventory.Cluster, last VerificationState) []string {
+	units := map[string]bool{}
+	for _, kind := range []update.Kind{jobKind, sparkJobKind} {
+		for _, outputs := range v.env.update.Stored.InScope(ctx, kind) {
+			units[adapter.TextAt(outputs, "unit")] = true
+		}
+	}
+	var was inventory.Cluster
+	if json.Unmarshal([]byte(last.Inventory), &was) == nil {
+		for _, j := range was.Jobs {
+			units[j.Unit] = true
+		}
+	}
+	for _, j := range c.Jobs {
+		delete(units, j.Unit)
+	}
+	return slices.Sorted(maps.Keys(units))
 }
 
 // removals returns the topics and users that the engine has yet to delete. Without a refresh, the last inventory lists the candidates.
@@ -199,9 +223,11 @@ func (v Verification) usersInKafka(ctx context.Context, name string) (all []upda
 }
 
 // postpone repeats the checks after the last removal. Deleting that resource again after a failure is harmless.
-func (v Verification) postpone(ctx context.Context, c inventory.Cluster, removed []update.Identity) {
+func (v Verification) postpone(
+	ctx context.Context, c inventory.Cluster, removed []update.Identity, removedJobs []string,
+) {
 	v.env.update.Postpone(ctx, &update.Postponed{Awaited: removed, DeletedWith: kafkaKind, Run: func(ctx context.Context) error {
-		if err := v.check(ctx, c); err != nil {
+		if err := v.check(ctx, c, removedJobs); err != nil {
 			return fmt.Errorf("the removals are complete; %w", err)
 		}
 		return nil

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -50,7 +51,7 @@ func TestVerification(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			v := Verification{registered(t, &Env{Driver: PulumiCLI, CLI: CLI{Verify: func(
-				context.Context, *network.Network, inventory.Cluster, map[string]adminapi.Login, func(string),
+				context.Context, *network.Network, inventory.Cluster, map[string]adminapi.Login, []string, func(string),
 			) (string, bool, error) {
 				return "report", c.healthy, nil
 			}}})}
@@ -69,5 +70,31 @@ func TestVerification(t *testing.T) {
 				t.Errorf("the next update repeats the checks: got %t, want %t", got, want)
 			}
 		})
+	}
+}
+
+// The engine deletes a job only after the checks have passed, so they must accept its unit.
+func TestVerification_NamesRemovedJobs(t *testing.T) {
+	var got []string
+	verifier := func(
+		_ context.Context, _ *network.Network, _ inventory.Cluster, _ map[string]adminapi.Login,
+		removedJobs []string, _ func(string),
+	) (string, bool, error) {
+		got = removedJobs
+		return "report", true, nil
+	}
+	v := Verification{registered(t, &Env{Driver: PulumiCLI, CLI: CLI{Verify: verifier}})}
+	for unit, kind := range map[string]string{"kept": "Job", "refreshed": "Job", "spark": "SparkJob"} {
+		urn := resource.URN("urn:pulumi:test::weir::weir:index:" + kind + "::" + unit)
+		v.env.update.Stored.Add(urn, property.Map{}.Set("unit", property.New(unit)))
+	}
+	last := VerificationState{}
+	last.Inventory = `{"jobs": [{"unit": "moved", "machine": "m1"}, {"unit": "not-refreshed"}]}`
+	declared := VerificationArgs{Inventory: `{"jobs": [{"unit": "kept"}, {"unit": "moved", "machine": "m2"}]}`}
+	if _, err := v.run(t.Context(), declared, last, false); err != nil {
+		t.Fatal(err)
+	}
+	if want := []string{"not-refreshed", "refreshed", "spark"}; !slices.Equal(got, want) {
+		t.Errorf("got the removed jobs %q, want %q", got, want)
 	}
 }

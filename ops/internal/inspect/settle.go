@@ -43,7 +43,7 @@ func SettleTimeout(c inventory.Cluster) time.Duration {
 // complete, always gets its [SettleTimeout].
 // done lists the next steps that the caller has just performed.
 func VerifySettled(ctx context.Context, a *app.App, cluster inventory.Cluster, wait time.Duration, done ...string) (report.Report, error) {
-	found, err := settle(ctx, cluster, a.Connection(), wait, a.Console.Note)
+	found, err := settle(ctx, cluster, a.Connection(), nil, wait, a.Console.Note)
 	if err == nil {
 		found = found.After(done...)
 		_, err = commands{a}.report(found, "table")
@@ -54,11 +54,11 @@ func VerifySettled(ctx context.Context, a *app.App, cluster inventory.Cluster, w
 // VerifyForPulumi is like [VerifySettled] after a change, for the provider.
 func VerifyForPulumi(
 	ctx context.Context, n *network.Network, cluster inventory.Cluster, logins map[string]adminapi.Login,
-	note func(string),
+	removedJobs []string, note func(string),
 ) (string, bool, error) {
 	options := opsconn.Options{Network: n}
 	options.Logins = func(context.Context) (map[string]adminapi.Login, error) { return logins, nil }
-	found, err := settle(ctx, cluster, options, SettleTimeout(cluster), note)
+	found, err := settle(ctx, cluster, options, removedJobs, SettleTimeout(cluster), note)
 	if err != nil {
 		return "", false, err
 	}
@@ -67,15 +67,18 @@ func VerifyForPulumi(
 	return strings.TrimSpace(text.String()), found.ExitCode() == exit.OK, err
 }
 
-func settle(ctx context.Context, cluster inventory.Cluster, options opsconn.Options, wait time.Duration, note func(string)) (report.Report, error) {
+func settle(
+	ctx context.Context, cluster inventory.Cluster, options opsconn.Options, removedJobs []string,
+	wait time.Duration, note func(string),
+) (report.Report, error) {
 	session, err := opsconn.Open(ctx, cluster, options)
 	if err != nil {
 		return report.Report{}, err
 	}
 	defer session.Close()
 	end := time.Now().Add(timeout.Scaled(ctx, wait))
-	crashes := &verify.CrashHistory{}
-	found := verify.Run(ctx, session, verify.Options{Crashes: crashes, AfterChange: true})
+	checks := verify.Options{Crashes: &verify.CrashHistory{}, AfterChange: true, RemovedJobs: removedJobs}
+	found := verify.Run(ctx, session, checks)
 	if wait == 0 && (found.Incomplete() || found.MayRecover() && isStarting(status.Collect(ctx, session))) {
 		end = time.Now().Add(timeout.Scaled(ctx, SettleTimeout(cluster)))
 	}
@@ -97,10 +100,10 @@ func settle(ctx context.Context, cluster inventory.Cluster, options opsconn.Opti
 			break
 		}
 		// A check that timed out may just be slow, so give it the rest of the timeout.
-		left := max(timeout.Scaled(ctx, verify.RunLimit), time.Until(end))
+		checks.Timeout = max(timeout.Scaled(ctx, verify.RunLimit), time.Until(end))
 		// The machines are always checked again, because a service may start crashing during the retries.
-		only := append(slices.Clone(retry), verify.Machines)
-		found = found.With(verify.Run(ctx, session, verify.Options{Only: only, Timeout: left, Crashes: crashes, AfterChange: true}))
+		checks.Only = append(slices.Clone(retry), verify.Machines)
+		found = found.With(verify.Run(ctx, session, checks))
 		// One retry is enough for a topic's new settings to reach the brokers. A repair keeps manual ones.
 		if expired || found.HasOnly(report.TopicDrift) {
 			break

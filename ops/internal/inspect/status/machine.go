@@ -45,7 +45,7 @@ type Machine struct {
 	// Files is the highest open file limit that a service can have, and Maps is the per-process limit on memory
 	// maps. Zero means unknown.
 	Files, Maps int64 `json:"-"`
-	// Ports holds the TCP ports that have a listener, and Jobs the units of all jobs that weir has installed.
+	// Ports holds the TCP ports that have a listener, and Jobs the units of the jobs that run or start at boot.
 	Ports map[int]bool `json:"-"`
 	Jobs  []string     `json:"-"`
 	// Network has the addresses of those listeners.

@@ -123,7 +123,11 @@ nofile 1
 row most "$(cat /proc/sys/fs/nr_open)" "$hard" "$(cat /proc/sys/vm/max_map_count)"
 awk 'FNR > 1 && $4 == "0A" { split($2, a, ":"); print "listens\t" a[2] "\t" a[1] }' \
   /proc/net/tcp /proc/net/tcp6 2>/dev/null | sort -u
-for f in /etc/systemd/system/weir-job-*.service; do if [ -e "$f" ]; then row job "${f##*/}"; fi; done
+for f in /etc/systemd/system/weir-job-*.service; do
+	[ -e "$f" ] || continue
+	f=${f##*/}
+	if [ -e "/etc/systemd/system/multi-user.target.wants/$f" ] || systemctl is-active --quiet "$f"; then row job "$f"; fi
+done
 maps() { # in a container, only the process's own user can read them
   cat "/proc/$1/maps" || setpriv --reuid="${2%:*}" --regid="${2#*:}" --clear-groups -- cat "/proc/$1/maps"
 }

@@ -36,6 +36,7 @@ func checkMachines(ctx context.Context, c *checker, r *recorder) {
 				states = seen
 			}
 			for _, s := range states {
+				s.Jobs = slices.DeleteFunc(slices.Clone(s.Jobs), c.isRemovedJob)
 				f = append(f, eval(c.cluster, s)...)
 			}
 			return f
@@ -78,6 +79,8 @@ func checkMachines(ctx context.Context, c *checker, r *recorder) {
 	}
 	r.summarize("%s, %s running", phrase.Count(len(states), "machine"), phrase.Count(running, "unit"))
 }
+
+func (c *checker) isRemovedJob(unit string) bool { return slices.Contains(c.removedJobs, unit) }
 
 // server returns the declared service for a component. It excludes optional services, and jobs, which have
 // their own check.

@@ -47,6 +47,8 @@ type Options struct {
 	Updating bool
 	// AfterChange turns the findings that a successful update can leave into warnings; see [report.Finding.Tolerated].
 	AfterChange bool
+	// RemovedJobs lists the units of undeclared jobs that the current update deletes after these checks.
+	RemovedJobs []string
 	// RecountAll exempts the recount of a calculator's input from all timeouts. Progress, if set, receives its progress.
 	RecountAll bool
 	Progress   func(string)
@@ -164,6 +166,8 @@ type checker struct {
 	maxGrace time.Duration
 	// afterChange is Options.AfterChange.
 	afterChange bool
+	// removedJobs is Options.RemovedJobs.
+	removedJobs []string
 	// archives is Options.Archives.
 	archives bool
 	// crashes is the history of Options.
@@ -216,8 +220,8 @@ func newChecker(ctx context.Context, s *opsconn.Session, o Options) (*checker, c
 	return &checker{
 		Session: s, cluster: s.Cluster, ctx: limited, run: newRunID(time.Now()), timeoutFactor: timeoutFactor,
 		archives: o.Archives, unfinished: o.Unfinished, afterChange: o.AfterChange, crashes: cmp.Or(o.Crashes, &CrashHistory{}),
-		zooKeeperData: o.ZooKeeperData,
-		stopped:       func() bool { return ctx.Err() != nil }, unlimited: unlimited, progress: o.Progress,
+		zooKeeperData: o.ZooKeeperData, removedJobs: o.RemovedJobs,
+		stopped: func() bool { return ctx.Err() != nil }, unlimited: unlimited, progress: o.Progress,
 	}, cancel
 }
 
