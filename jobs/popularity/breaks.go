@@ -63,26 +63,24 @@ func (e *engine) reportBreaks(done Committed) error {
 		e.log.Warn("break in the input; the totals are kept", "topic", e.settings.Topic, "break", b.String())
 	}
 	positions := e.positions()
-	var latest []snapshot.Break
+	var all []snapshot.Break
 	for _, partition := range e.ledger.Partitions() {
-		if history := positions[partition].Breaks; history != nil {
-			latest = append(latest, history.Last())
-		}
+		all = append(all, positions[partition].Breaks.All()...)
 	}
-	e.breaks.Store(&latest)
+	e.breaks.Store(&all)
 	if isRewound(positions, e.ledger.identity) {
 		return errRewound
 	}
 	return nil
 }
 
-// writeBreaks writes one line for each partition whose latest break is still a warning.
+// writeBreaks writes one line for each break that is still a warning.
 func (e *engine) writeBreaks(w io.Writer, now time.Time) {
-	latest := e.breaks.Load()
-	if latest == nil {
+	all := e.breaks.Load()
+	if all == nil {
 		return
 	}
-	for _, b := range *latest {
+	for _, b := range *all {
 		if now.Before(b.WarnsUntil()) {
 			fmt.Fprintln(w, b.Warning())
 		}

@@ -53,7 +53,7 @@ type engine struct {
 	writers        *writerWatch
 	// publishFrom is [startup.publishFrom].
 	publishFrom snapshotlog.Markers
-	// breaks holds the latest break of each owned partition that has had one.
+	// breaks holds the recorded breaks of the owned partitions.
 	breaks atomic.Pointer[[]snapshot.Break]
 	// delivering tracks the running delivery goroutines.
 	delivering sync.WaitGroup

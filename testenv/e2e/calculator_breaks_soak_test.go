@@ -143,6 +143,11 @@ func (b breaks) expiry(t *testing.T) {
 	v.count(t, 0, "b")
 	b.run(t, 0, "job rebuild visits --from-snapshots --yes")
 	v.awaitPages(t, "old a b")
+	b.run(t, 0, "job stop visits --yes")
+	v.send(t, 0, "another-gap")
+	b.run(t, 0, "topic delete-records visits --before-offset 5 --yes-delete-data")
+	b.run(t, 0, "job start visits --yes")
+	b.awaitOps(t, 0, "offset 4 of partition 0 expired uncounted", "verify", "--only", "jobs")
 	wantAll(t, b.run(t, 0, "verify --only jobs"), "offset 2 of partition 0 expired uncounted")
 }
 

@@ -17,6 +17,7 @@ import (
 	"weir/ops/internal/inspect/verify/report"
 	"weir/ops/internal/topics/records"
 	"weir/provision/inventory"
+	jobspec "weir/provision/job"
 )
 
 const (
@@ -121,6 +122,13 @@ func (c *checker) hasProducer(topic string) bool {
 
 // evalWatch returns a finding for each reason why the snapshots are inconclusive.
 func (c *checker) evalWatch(w recount.Watch, limit time.Duration) (f []report.Finding) {
+	if w.Job.Kind == kindCalculator && w.HasTotalsOfDeletedTopic() {
+		const format = "its totals belong to a deleted topic named %s"
+		one := c.jobFinding(w.Job, "totals of the current topic", format, w.Job.Topic)
+		one.Next = jobspec.NewTopicAdvice(w.Job.Name)
+		one.Persistent = true
+		return []report.Finding{one}
+	}
 	for _, reason := range w.Unproven(limit) {
 		f = append(f, c.jobFinding(w.Job, fmt.Sprintf("snapshots that keep up with topic %s", w.Job.Topic), "%s", reason))
 	}

@@ -83,13 +83,14 @@ func (c *checker) queryState(ctx context.Context, job inventory.Job) (stateRespo
 }
 
 func warnOfBreaks(job inventory.Job, breaks []string, r *recorder) {
-	const shown = 3
+	const shown = 6
 	if len(breaks) == 0 {
 		return
 	}
 	text := strings.Join(breaks[:min(len(breaks), shown)], "; ")
 	if len(breaks) > shown {
-		text += "; and " + phrase.Count(len(breaks)-shown, "more partition")
+		text += "; and " + phrase.Count(len(breaks)-shown, "more break") +
+			", which `ops verify --only jobs --recount-all -o wide` lists"
 	}
 	r.warn(fmt.Sprintf("job %s kept its totals after a break in topic %s: %s; this warning lasts %.0f hours (%s)",
 		job.Name, job.Topic, text, snapshot.WarningPeriod.Hours(), "docs/your-site.md#breaks-in-the-input"))

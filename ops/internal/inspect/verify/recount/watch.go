@@ -200,7 +200,22 @@ func (w *Watch) proven() bool {
 			return false
 		}
 	}
+	if w.HasTotalsOfDeletedTopic() {
+		return false
+	}
 	return !w.ExpectsInput || w.Spans.Records() > 0
+}
+
+// HasTotalsOfDeletedTopic reports whether the latest totals of a partition count the visits of a deleted topic of the
+// same name. The calculator then stops, even if it has not noticed the new topic yet.
+func (w *Watch) HasTotalsOfDeletedTopic() bool {
+	for p := range w.Input.End {
+		m := w.markers[p]
+		if m.Total.N > 0 && m.Topic == w.Job.Topic && !w.isInput(m.Position) && w.Spans.ByPartition[p] == nil {
+			return true
+		}
+	}
+	return false
 }
 
 // stalled reports whether a partition has uncounted records and its snapshots did not advance during the watch.

@@ -163,6 +163,41 @@ func TestWatch_IgnoresSnapshotsOfDeletedTopic(t *testing.T) {
 	}
 }
 
+// An empty new topic has nothing to recount, but its calculator is about to stop.
+func TestWatch_FindsTotalsOfDeletedTopic(t *testing.T) {
+	for _, c := range []struct {
+		name, published string
+		visits          int64
+		republished     bool
+		want            bool
+	}{
+		{name: "same topic", published: "new", visits: 5},
+		{name: "deleted topic", published: "old", visits: 5, want: true},
+		{name: "deleted topic without visits", published: "old"},
+		{name: "published again during the watch", published: "old", visits: 5, republished: true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			w, p := watchOf(false, 0), at("s1", 100, 120)
+			w.topicID = "new"
+			last := p.Marker
+			last.TopicID = c.published
+			last.Total.N = c.visits
+			w.markers = snapshotlog.Markers{0: last}
+			var later []*sarama.ConsumerMessage
+			if c.republished {
+				p.TopicID = "new"
+				later = messages(t, 0, p)
+			}
+			if err := foldAll(t, w, 0, later...); err != nil {
+				t.Fatal(err)
+			}
+			if got := w.HasTotalsOfDeletedTopic(); got != c.want {
+				t.Errorf("%s: got %t, want %t", c.name, got, c.want)
+			}
+		})
+	}
+}
+
 func TestWatch_UsesMarkerWithoutItsPages(t *testing.T) {
 	p := at("s1", 100, 150)
 	for name, tail := range map[string][]*sarama.ConsumerMessage{"after an import": messages(t, 0, p)[1:], "quiet partition": nil} {
