@@ -78,5 +78,9 @@ func (c Calculator) do(ctx context.Context, method, path string, out any) error 
 	if json.Unmarshal(text, &problem) != nil || problem.Error == "" {
 		return ErrOld
 	}
-	return fmt.Errorf("job %s on %s: %s", c.Job.Name, c.Job.Machine, problem.Error)
+	err = fmt.Errorf("job %s on %s: %s", c.Job.Name, c.Job.Machine, problem.Error)
+	if response.StatusCode == http.StatusServiceUnavailable && method == http.MethodGet {
+		return hint.Wrap(err, "try again in a few seconds; if that fails too, run `ops doctor`")
+	}
+	return err
 }

@@ -18,6 +18,7 @@ import (
 	"weir/jobs/popularity/web"
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
+	"weir/provision/message/hint"
 )
 
 // calculator returns a calculator that ranks two pages and requires a token on its public endpoint.
@@ -74,6 +75,15 @@ func TestQuery_ReportsCalculatorErrors(t *testing.T) {
 	}
 	if _, err := served(t, http.NotFoundHandler()).Query(t.Context(), "", 10); !errors.Is(err, ErrOld) {
 		t.Errorf("got %v, want that it is older", err)
+	}
+}
+
+func TestQuery_AdvisesRetryWhileCalculatorStarts(t *testing.T) {
+	c, server := calculator(t)
+	server.Rank = func(context.Context, view.View) (web.Standing, error) { return web.Standing{}, web.ErrStarting }
+	_, err := c.Query(t.Context(), "", 10)
+	if err == nil || !strings.Contains(hint.Message(err), "try again") {
+		t.Errorf("got %v, want a hint to try again", err)
 	}
 }
 
