@@ -198,6 +198,11 @@ func (o *plannedOutage) stopAndDamage(t *testing.T) {
 		}
 		on(t, o.machine(machine), stop)
 		if i == 0 {
+			// A killed broker remains the leader until its session expires, which outlasts the producer's retries.
+			eventuallyWithin(t, bootTimeout, "the other brokers lead", func() bool {
+				pace(t.Context(), time.Second)
+				return hasReplicasInSync(o.brokers, o.config, o.topic, 2)
+			})
 			o.write(t, o.plan.stops[1:])
 		}
 	}
