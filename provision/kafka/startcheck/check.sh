@@ -29,7 +29,8 @@ unreadable() { case $(ls -A "$1/." 2>&1 >/dev/null) in '' | *'No such file'*) re
 
 # just_scanned succeeds if this start belongs to a restart by weir, which scans the running broker first. Any other
 # clean shutdown proves nothing, because Kafka does not notice that a segment was damaged while it was open.
-just_scanned() { started_by_weir && has "$1/.kafka_cleanshutdown" -newer "$started"; }
+# If this script is newer than weir's start, an earlier version ran then, and may have left no record of that run.
+just_scanned() { started_by_weir && ! has "$0" -newer "$started" && has "$1/.kafka_cleanshutdown" -newer "$started"; }
 
 # started_by_weir succeeds if no check has run since weir started the unit.
 started_by_weir() { recent "$started" 2 && ! has "$has_run" -newer "$started"; }

@@ -16,7 +16,7 @@ func newTestMachine(t testing.TB) testMachine {
 	m.write(t, "start-check.sh", script)
 	m.write(t, "bin/systemd-notify", "#!/bin/sh\n")
 	m.write(t, "server.properties", "node.id=1\nlog.dirs=a,b\n")
-	m.shell(t, "mkdir a b state; touch override")
+	m.shell(t, "mkdir a b state; touch override; touch -d '-1 hour' start-check.sh")
 	return m
 }
 
@@ -71,6 +71,7 @@ find a b -exec touch -d '-1 hour' {} +
 		{"stopped earlier, started by weir", "touch started", scans},
 		{"restarted again after weir's restart", restart + runCheck, scans},
 		{"restarted after weir's first start", restart + "mv b/* .; " + runCheck + "; mv rep* b", scans},
+		{"restarted after an upgrade of weir", restart + "touch start-check.sh", scans},
 		{"one empty disk", "rm b/*", empty},
 		{"new disk, started by weir", "rm b/*; touch started", scans},
 		{"emptied long after weir's start", "rm b/*; touch -d '-3 minutes' started", empty},
