@@ -128,7 +128,7 @@ func (a *App) DeclaredConfig(ctx context.Context, p drive.Project) (stack.Config
 	return s.ComponentConfig(ctx, src)
 }
 
-// ConfigWithoutKeys is like DeclaredConfig, but also succeeds on a host that lacks the files for logging in.
+// ConfigWithoutKeys is like DeclaredConfig, but also succeeds on a host without the SSH key or the host keys.
 func (a *App) ConfigWithoutKeys(ctx context.Context, p drive.Project) (stack.Config, error) {
 	config, declaredErr := a.DeclaredConfig(ctx, p)
 	if declaredErr == nil || a.SelectsClusterResource() {
