@@ -126,7 +126,10 @@ awk 'FNR > 1 && $4 == "0A" { split($2, a, ":"); print "listens\t" a[2] "\t" a[1]
 for f in /etc/systemd/system/weir-job-*.service; do
 	[ -e "$f" ] || continue
 	f=${f##*/}
-	if [ -e "/etc/systemd/system/multi-user.target.wants/$f" ] || systemctl is-active --quiet "$f"; then row job "$f"; fi
+	if [ ! -e "/etc/systemd/system/multi-user.target.wants/$f" ]; then
+		case $(systemctl is-active "$f") in inactive | failed) continue ;; esac # a crash loop is "activating"
+	fi
+	row job "$f"
 done
 maps() { # in a container, only the process's own user can read them
   cat "/proc/$1/maps" || setpriv --reuid="${2%:*}" --regid="${2#*:}" --clear-groups -- cat "/proc/$1/maps"
