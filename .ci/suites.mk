@@ -20,12 +20,13 @@ unknown  = $(filter-out article $(SUITES),$(SUITE))
 
 # Two suites run at a time. More parallelism increases the total time, because clusters keep polling while they compete
 # for the CPUs. Spark saturates two CPUs, so it runs alone.
+# What only some suites need is built beforehand, because make starts a suite last if it has had to wait for a prerequisite.
 e2e: SETUP = --tests $(if $(call selected,cluster smoke adopt package machines component languages pulumi),--pulumi) \
   $(if $(call selected,cluster monitoring browser),--browser) $(if $(call selected,package testcluster),--clients) \
   $(if $(call selected,testcluster),--compose) $(if $(call selected,testenv),--debian) \
   $(if $(unknown),$(error unknown suite "$(unknown)"; `make suites` lists the suites))
 e2e: ARCHS = $(if $(call selected,package),$(ALL_ARCHS),$(USED_ARCHS))
-e2e: setup prepare $(if $(call selected,smoke package spark),spark) $(if $(call selected,languages),sdks) ## run the end-to-end suites (SUITE=secured selects suites; SCENARIO=KRaft_Lifecycle selects scenarios; DELAY=100ms adds distance)
+e2e: setup prepare $(if $(call selected,smoke cluster),bin/infra) $(if $(call selected,smoke package spark),spark) $(if $(call selected,languages),sdks) ## run the end-to-end suites (SUITE=secured selects suites; SCENARIO=KRaft_Lifecycle selects scenarios; DELAY=100ms adds distance)
 	@$(MAKE) --keep-going --jobs=2 concurrent-suites; status=$$?; \
 	  $(MAKE) solo-suites || status=$$?; \
 	  $(call slowest,$(SUITE:%=suite-%)); \
@@ -57,8 +58,6 @@ suite-article suite-smoke: export WEIR_SLOW := 3
 suite-%: bin/e2e.test
 	@$(start) WEIR_E2E_STACK=$(E2E_STACK) WEIR_E2E_BARE=e2e-$*-bare $(GOTEST) --format testname --raw-command -- \
 	  go -C testenv/e2e run cmd/test2json -t -p e2e ../../bin/e2e.test -test.v=test2json -test.timeout 60m -test.run '(?i)^Test$*$$/(${subst /,)/(,${SCENARIO}})'
-
-suite-smoke suite-cluster: bin/infra
 
 # $(call packages,PATTERN) lists the packages with a test file that matches PATTERN.
 packages = $(sort $(dir $(shell grep -rl '$(1)' --include='*_test.go' ./infra ./provision ./jobs ./ops ./testenv)))
