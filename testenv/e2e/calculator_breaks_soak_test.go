@@ -172,7 +172,7 @@ func (b breaks) recreate(t *testing.T) {
 	b.run(t, 0, "topic delete visits --allow-declared --yes-delete-data")
 	b.editFile(t, "machine: calc-2, topic: visits", "machine: calc-1, topic: visits")
 	wantAll(t, b.run(t, 0, "up --yes --no-verify"), "belong to a deleted topic", "--keep-totals --from")
-	wantAll(t, b.run(t, 10, "verify --only jobs"), "its totals belong to a deleted topic named visits")
+	wantAll(t, b.run(t, 10, "verify --only jobs"), "belong to a deleted topic named visits", "--keep-totals --from")
 	v.send(t, 0, "c")
 	b.awaitLog(t, "visits", "--keep-totals --from")
 	v.awaitPages(t, "old a b")

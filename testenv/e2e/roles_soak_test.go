@@ -39,11 +39,12 @@ func releasedPrograms(t *testing.T) string {
 	return programsAt(t, "")
 }
 
-// programsAt is like releasedPrograms, but builds the given commit unless that is empty.
+// programsAt is like releasedPrograms, but builds the given commit unless that is empty. WEIR_E2E_RELEASED does not
+// replace that commit, because the test depends on its behavior.
 func programsAt(t *testing.T, commit string) string {
 	t.Helper()
 	dir := os.Getenv("WEIR_E2E_RELEASED")
-	if dir == "" {
+	if dir == "" || commit != "" {
 		dir = t.TempDir()
 		build := exec.CommandContext(t.Context(), "sh", "-ec", `git archive "${1:-$(sed -n 's/^RELEASED := //p' Makefile)}" | tar -x -C "$0"; make -C "$0" build`, dir, commit)
 		build.Dir = repositoryOf(t)
