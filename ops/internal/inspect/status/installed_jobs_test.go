@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// A disabled unit that has stopped cannot start again by itself, so it is no stale copy of a job.
+// A disabled unit that has stopped does not restart automatically, so it is not a stale copy of a job.
 func TestProbe_ListsJobsThatCanRun(t *testing.T) {
 	// The fake takes a unit's state from the end of its name.
 	const fake = `systemctl() { [ "$1" = is-active ] && s=${2##*-} && echo "${s%.service}"; }` + "\n"
