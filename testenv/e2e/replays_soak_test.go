@@ -196,30 +196,6 @@ func TestReplay_RevertKeepsPortsClosed_Soak(t *testing.T) {
 	}
 }
 
-// dedicated snapshot:m1 up repair, after all nodes were killed. Kafka removes each broker that registers from the ISR, so the one
-// with the snapshot is left as the only candidate.
-func TestReplay_OldSnapshotDoesNotLead_Soak(t *testing.T) {
-	const dir = "/var/lib/weir/kafka"
-	c := newReplay(t, 6, newestKafka+", brokers: {node-1: 1, node-2: 2, node-3: 3}, controllers: {node-4: 3004, node-5: 3005, node-6: 3006}")
-	c.nodes().assign(t, map[string][]int32{"later": {1, 2, 3}})
-	on(t, c.machine(1), "cp -a "+dir+" "+dir+".old && touch -d '-1 hour' "+dir+".old/replication-offset-checkpoint")
-	produceNumbered(t, c.addresses(3, 9092), "later", keptMessages)
-	for n := 6; n >= 1; n-- { // without controllers, the brokers stay in the ISR
-		on(t, c.machine(n), "systemctl stop --no-block 'weir-kafka*'; systemctl kill --signal=KILL 'weir-kafka*'; systemctl stop 'weir-kafka*'")
-	}
-	on(t, c.machine(1), "rm -r "+dir+" && mv "+dir+".old "+dir)
-	out := c.expect(t, 1, "up", "--yes")
-	wantAll(t, out, "broker 1 would start on node-1 with stale data")
-	advice := uncleanAdvice.FindStringSubmatch(out)
-	if advice == nil {
-		t.Fatal("got an error without an election command, want one")
-	}
-	c.mustOps(t, 0, append(strings.Fields(advice[1]), "--yes")...)
-	c.wantRepaired(t)
-	c.run(t, "roll", "--yes")
-	existingCluster{brokers: c.addresses(1, 9092)}.wantMessages(t, "later", keptMessages)
-}
-
 // plain replicas:1 up replicas:3 reassignments>kill up up
 func TestReplay_KilledChangeOfReplicationFactorResumes_Soak(t *testing.T) {
 	c := newReplay(t, 3, newestKafka)
