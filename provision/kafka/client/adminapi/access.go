@@ -77,6 +77,13 @@ type BrokerDialer interface {
 	DialBroker(ctx context.Context, address string, negotiates bool) (net.Conn, error)
 }
 
+// WithoutReuse returns a copy that opens a new connection each time. It is for checking that a broker accepts
+// connections, because an idle one proves only that it did so earlier.
+func (a Access) WithoutReuse() Access {
+	a.Dialer = struct{ remote.Dialer }{a.Dialer} // hides DialBroker
+	return a
+}
+
 // Dial returns a connection for Kafka requests that the caller encodes itself.
 func (a Access) Dial(ctx context.Context, address string) (net.Conn, error) {
 	return a.dial(ctx, address, false)

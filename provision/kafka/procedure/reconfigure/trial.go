@@ -104,7 +104,7 @@ func (b Brokers) Try(ctx context.Context, id int32, names []string, period time.
 
 // probe opens a new connection, because a connection limit spares the existing ones. It also probes a newly advertised address.
 func (b Brokers) probe(ctx context.Context, id int32, address string) error {
-	access := b.Admin.Access()
+	access := b.Admin.Access().WithoutReuse()
 	metadata, err := adminapi.WithConn(ctx, access.Config(ctx), address, func(broker *sarama.Broker) (*sarama.MetadataResponse, error) {
 		return broker.GetMetadata(adminapi.MetadataWithoutTopics(access.Version))
 	})
@@ -120,7 +120,8 @@ func (b Brokers) probeAdvertised(ctx context.Context, id int32, earlier string, 
 	if address == earlier {
 		return nil
 	}
-	_, err := adminapi.WithConn(ctx, b.Admin.Access().Config(ctx), address, func(broker *sarama.Broker) ([]*sarama.ConfigEntry, error) {
+	config := b.Admin.Access().WithoutReuse().Config(ctx)
+	_, err := adminapi.WithConn(ctx, config, address, func(broker *sarama.Broker) ([]*sarama.ConfigEntry, error) {
 		return adminapi.SettingsOf(broker, adminapi.OneBroker(id), AdvertisedKey)
 	})
 	if err != nil {
