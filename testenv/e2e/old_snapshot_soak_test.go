@@ -26,8 +26,7 @@ func newOldSnapshot(t *testing.T) oldSnapshot {
 	)
 	c := newReplay(t, 6, newestKafka+", "+brokers+", "+controllers)
 	c.nodes().assign(t, map[string][]int32{"later": {1, 2, 3}})
-	on(t, c.machine(1), "cp -a "+snapshotSource+" "+snapshotCopy)
-	on(t, c.machine(1), "touch -d '-1 hour' "+snapshotCopy+"/replication-offset-checkpoint")
+	snapshotLogDirs(t, c.machine(1), "later")
 	produceNumbered(t, c.addresses(3, 9092), "later", keptMessages)
 	return oldSnapshot{c}
 }

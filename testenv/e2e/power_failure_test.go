@@ -34,6 +34,26 @@ func (c powerCut) units() string {
 // brokerDisks lists every log directory that a newKraft broker may use.
 const brokerDisks = "/var/lib/weir/kafka /var/lib/weir/second"
 
+// snapshotLogDirs copies each log directory DIR to DIR.old, once the broker has created its replicas of the topics.
+// It suspends the broker for the copy, because cp fails if a file is renamed while it runs.
+func snapshotLogDirs(t *testing.T, m testenv.Machine, topics ...string) {
+	t.Helper()
+	for _, topic := range topics {
+		eventually(t, m.Name+" has a replica of "+topic, func() bool {
+			_, err := m.Exec(t.Context(), "sh", "-c", "ls /var/lib/weir/*/"+topic+"-0/partition.metadata")
+			return err == nil
+		})
+	}
+	on(t, m, `trap 'systemctl kill --signal=CONT `+kafka.Unit+`' EXIT
+systemctl kill --signal=STOP `+kafka.Unit+`
+for d in `+brokerDisks+`; do
+	[ -d $d ] || continue
+	rm -rf $d.old
+	cp -a $d $d.old
+	touch -d '-1 hour' $d.old/replication-offset-checkpoint
+done`)
+}
+
 // These patterns match the commands that error messages suggest when records could be lost. A command ends at
 // a backtick or at the end of its line.
 var (
@@ -60,7 +80,7 @@ func (c powerCut) survive(t *testing.T, k kraft, run int) {
 	}
 	k.assign(t, topics)
 	if c.old {
-		on(t, k.machines[c.damaged], "for d in "+brokerDisks+"; do if [ -d $d ]; then rm -rf $d.old; cp -a $d $d.old; touch -d '-1 hour' $d.old/replication-offset-checkpoint; fi; done")
+		snapshotLogDirs(t, k.machines[c.damaged], fmt.Sprintf("twice-%d", run), fmt.Sprintf("thrice-%d", run))
 	}
 	for topic := range topics {
 		produceNumbered(t, k.brokers, topic, countedMessages)
