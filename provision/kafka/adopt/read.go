@@ -29,7 +29,7 @@ type Machine struct {
 	Hostname string
 	// Uptime is the time since the machine booted.
 	Uptime time.Duration
-	// Java is the resolved path of java on the machine's PATH, or "" if it is not installed.
+	// Java is the resolved path of java on systemd's default PATH, or "" if it is not installed.
 	Java string
 	// Servers lists the running ZooKeeper and Kafka processes.
 	Servers []process.Java
@@ -105,7 +105,7 @@ const starts = `^[^#]*(kafka-server-start|zookeeper-server-start|zkServer\.sh|ka
 func serversScript() string {
 	return prelude + process.Script(zookeeper.Main, kafka.Main) + `hostname -f 2>/dev/null | row hostname name
 cut -d. -f1 /proc/uptime | row uptime seconds
-{ command -v java && readlink -f "$(command -v java)"; } 2>/dev/null | tail -n 1 | row java program
+(PATH=/usr/local/sbin:/usr/local/bin:$PATH; java=$(command -v java) && readlink -f "$java") 2>/dev/null | row java program
 for f in ` + machine.ManifestDir + `/*.json; do
   if [ -f "$f" ]; then row manifest "${f##*/}" 262144 <"$f"; fi
 done

@@ -35,6 +35,7 @@ func TestRead_WithRealShell(t *testing.T) {
 	if m.Name != "here" || m.Address != "192.0.2.1" || m.Hostname != strings.TrimSpace(string(hostname)) {
 		t.Errorf("got %+v, want its names", m)
 	}
+	t.Setenv("PATH", "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin") // as in a systemd service
 	if java, err := exec.LookPath("java"); err == nil {
 		if real, _ := filepath.EvalSymlinks(java); m.Java != real {
 			t.Errorf("java is %q, want %q", m.Java, real)
