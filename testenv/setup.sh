@@ -24,7 +24,7 @@
 # It is safe to interrupt the script and run it again.
 set -eu
 
-go_needed=26 # Go 1.26, as in go.mod
+go_needed=27 # Go 1.27, as in go.mod
 root=$(cd "$(dirname "$0")/.." && pwd)
 log=$root/.weir/setup.log
 pulumi_installer=ops/internal/drive/cli/installer

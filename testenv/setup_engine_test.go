@@ -90,7 +90,7 @@ printf '[Socket]\nListenStream=/run/docker.sock\nSocketGroup=docker\nSocketMode=
 printf '[Unit]\nRequires=docker.socket\n[Service]\nExecStart=sleep infinity\n[Install]\nWantedBy=multi-user.target\n' >docker.service
 stub() { printf '#!/bin/sh\n%s\n' "$2" >"$1"; chmod +x "$1"; }
 cd /usr/local/bin
-stub go 'echo go1.26.8'; stub git; stub dockerd; stub mmdebstrap; stub docker '[ -w /run/docker.sock ]'
+stub go 'echo go1.27.5'; stub git; stub dockerd; stub mmdebstrap; stub docker '[ -w /run/docker.sock ]'
 mkdir /home/dev/testenv; cd /home/dev/testenv
 stub progress.sh; stub setup.sh "$0"
 su dev -c './setup.sh && docker info'

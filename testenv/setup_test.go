@@ -22,7 +22,7 @@ func newFakeHost(t *testing.T) fakeHost {
 	c := fakeHost{t, t.TempDir()}
 	c.link("cat", "cut", "date", "dirname", "expr", "flock", "mkdir", "mv", "printf", "rm", "rmdir", "sed", "sha256sum", "tail", "tar", "timeout", "true")
 	c.stub("sleep", "PATH=/usr/bin:/bin; exec sleep 0.1")
-	c.stub("go", "echo go1.26.8")
+	c.stub("go", "echo go1.27.5")
 	c.stub("git", "")
 	c.stub("make", "")
 	c.stub("uname", "echo Linux")
@@ -99,7 +99,7 @@ func TestSetup_FailsBeforeChangingHost(t *testing.T) {
 	}{
 		{"no Go", func(c fakeHost) { _ = os.Remove(filepath.Join(c.bin, "go")) }, []string{"Go is not installed"}},
 		{"an old Go", func(c fakeHost) { c.stub("go", "echo go1.19.8") }, []string{"Go is too old: found go1.19.8"}},
-		{"a Go one version too old", func(c fakeHost) { c.stub("go", "echo go1.25.9") }, []string{"Go is too old"}},
+		{"a Go one version too old", func(c fakeHost) { c.stub("go", "echo go1.26.8") }, []string{"Go is too old"}},
 		{"an old Go on macOS is reported first", func(c fakeHost) { c.stub("go", "echo go1.19"); c.stub("uname", "echo Darwin") }, []string{"Go is too old"}},
 		{"macOS", func(c fakeHost) { c.stub("uname", "echo Darwin") }, []string{"require Linux", "virtual machine"}},
 		{"unsupported operating system", func(c fakeHost) { c.stub("uname", "echo FreeBSD") }, []string{"this host runs FreeBSD"}},
@@ -333,7 +333,7 @@ func TestMakeUp_PrefetchesWhileCompiling(t *testing.T) {
 				compile += c.whenCalled("^prefetch")
 			}
 			c.stub("go", `case "$*" in
-"env GOVERSION") echo go1.26.8 ;;
+"env GOVERSION") echo go1.27.5 ;;
 "env GOHOSTARCH") echo amd64 ;;
 build*/prefetch) mkdir -p bin; ln -s ../../prefetch bin/ ;;
 build*/ops) `+compile+`ln -s ../../ops bin/; `+test.compile+` ;;

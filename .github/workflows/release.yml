@@ -30,7 +30,7 @@ jobs:
         run: git merge-base --is-ancestor HEAD origin/main
       - uses: actions/setup-go@v6
         with:
-          go-version: 1.26.x # go.mod names the oldest release, which lacks the security fixes
+          go-version: 1.27.x # go.mod names the oldest release, which lacks the security fixes
           check-latest: true
           cache: false # a release must not contain the output of another workflow
       - run: make package

@@ -21,6 +21,6 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: 1.26.x # as in release.yml
+          go-version: 1.27.x # as in release.yml
           check-latest: true
       - run: make vulncheck

@@ -104,6 +104,12 @@ func (ConnectState) ElementType() reflect.Type {
 	return reflect.TypeOf((*connectState)(nil)).Elem()
 }
 
+// ConnectExists checks whether an existing Connect resource with the given ID exists.
+func ConnectExists(ctx *pulumi.Context,
+	id pulumi.StringInput, state *ConnectState, opts ...pulumi.ResourceOption) pulumi.BoolOutput {
+	return ctx.ExistsResource("weir:index:Connect", id, state, "", opts...)
+}
+
 type connectArgs struct {
 	// Computed: the CA of the REST API, which signs only the workers' certificates.
 	Authority *Certificate `pulumi:"authority"`

@@ -124,6 +124,12 @@ func (ConnectorsState) ElementType() reflect.Type {
 	return reflect.TypeOf((*connectorsState)(nil)).Elem()
 }
 
+// ConnectorsExists checks whether an existing Connectors resource with the given ID exists.
+func ConnectorsExists(ctx *pulumi.Context,
+	id pulumi.StringInput, state *ConnectorsState, opts ...pulumi.ResourceOption) pulumi.BoolOutput {
+	return ctx.ExistsResource("weir:index:Connectors", id, state, "", opts...)
+}
+
 type connectorsArgs struct {
 	// All of the cluster's brokers.
 	Brokers []BrokerRef `pulumi:"brokers"`

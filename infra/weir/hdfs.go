@@ -100,6 +100,12 @@ func (HdfsState) ElementType() reflect.Type {
 	return reflect.TypeOf((*hdfsState)(nil)).Elem()
 }
 
+// HdfsExists checks whether an existing Hdfs resource with the given ID exists.
+func HdfsExists(ctx *pulumi.Context,
+	id pulumi.StringInput, state *HdfsState, opts ...pulumi.ResourceOption) pulumi.BoolOutput {
+	return ctx.ExistsResource("weir:index:Hdfs", id, state, "", opts...)
+}
+
 type hdfsArgs struct {
 	// The IP addresses that are allowed to connect. If empty, all addresses are allowed.
 	Clients []string `pulumi:"clients"`

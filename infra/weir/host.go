@@ -90,6 +90,12 @@ func (HostState) ElementType() reflect.Type {
 	return reflect.TypeOf((*hostState)(nil)).Elem()
 }
 
+// HostExists checks whether an existing Host resource with the given ID exists.
+func HostExists(ctx *pulumi.Context,
+	id pulumi.StringInput, state *HostState, opts ...pulumi.ResourceOption) pulumi.BoolOutput {
+	return ctx.ExistsResource("weir:index:Host", id, state, "", opts...)
+}
+
 type hostArgs struct {
 	// The expected CPU architecture, amd64 or arm64. A machine with a different architecture is rejected.
 	Architecture *string `pulumi:"architecture"`

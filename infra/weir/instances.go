@@ -64,6 +64,12 @@ func (InstancesState) ElementType() reflect.Type {
 	return reflect.TypeOf((*instancesState)(nil)).Elem()
 }
 
+// InstancesExists checks whether an existing Instances resource with the given ID exists.
+func InstancesExists(ctx *pulumi.Context,
+	id pulumi.StringInput, state *InstancesState, opts ...pulumi.ResourceOption) pulumi.BoolOutput {
+	return ctx.ExistsResource("weir:index:Instances", id, state, "", opts...)
+}
+
 type instancesArgs struct {
 	// The cluster's machines.
 	Hosts []Instance `pulumi:"hosts"`

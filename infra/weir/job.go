@@ -131,6 +131,12 @@ func (JobState) ElementType() reflect.Type {
 	return reflect.TypeOf((*jobState)(nil)).Elem()
 }
 
+// JobExists checks whether an existing Job resource with the given ID exists.
+func JobExists(ctx *pulumi.Context,
+	id pulumi.StringInput, state *JobState, opts ...pulumi.ResourceOption) pulumi.BoolOutput {
+	return ctx.ExistsResource("weir:index:Job", id, state, "", opts...)
+}
+
 type jobArgs struct {
 	// The systemd units on the same machine that must start before the job.
 	After []string `pulumi:"after"`

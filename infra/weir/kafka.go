@@ -194,6 +194,12 @@ func (KafkaState) ElementType() reflect.Type {
 	return reflect.TypeOf((*kafkaState)(nil)).Elem()
 }
 
+// KafkaExists checks whether an existing Kafka resource with the given ID exists.
+func KafkaExists(ctx *pulumi.Context,
+	id pulumi.StringInput, state *KafkaState, opts ...pulumi.ResourceOption) pulumi.BoolOutput {
+	return ctx.ExistsResource("weir:index:Kafka", id, state, "", opts...)
+}
+
 type kafkaArgs struct {
 	// Whether each server may adopt an existing, manually started server that uses the same data directory.
 	Adopt *bool `pulumi:"adopt"`

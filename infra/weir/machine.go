@@ -100,6 +100,12 @@ func (MachineState) ElementType() reflect.Type {
 	return reflect.TypeOf((*machineState)(nil)).Elem()
 }
 
+// MachineExists checks whether an existing Machine resource with the given ID exists.
+func MachineExists(ctx *pulumi.Context,
+	id pulumi.StringInput, state *MachineState, opts ...pulumi.ResourceOption) pulumi.BoolOutput {
+	return ctx.ExistsResource("weir:index:Machine", id, state, "", opts...)
+}
+
 type machineArgs struct {
 	// The machine's IP address in that subnet.
 	Address string `pulumi:"address"`

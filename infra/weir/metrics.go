@@ -81,6 +81,12 @@ func (MetricsState) ElementType() reflect.Type {
 	return reflect.TypeOf((*metricsState)(nil)).Elem()
 }
 
+// MetricsExists checks whether an existing Metrics resource with the given ID exists.
+func MetricsExists(ctx *pulumi.Context,
+	id pulumi.StringInput, state *MetricsState, opts ...pulumi.ResourceOption) pulumi.BoolOutput {
+	return ctx.ExistsResource("weir:index:Metrics", id, state, "", opts...)
+}
+
 type metricsArgs struct {
 	// The name of the cluster that owns the machines.
 	Cluster string `pulumi:"cluster"`

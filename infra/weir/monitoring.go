@@ -104,6 +104,12 @@ func (MonitoringState) ElementType() reflect.Type {
 	return reflect.TypeOf((*monitoringState)(nil)).Elem()
 }
 
+// MonitoringExists checks whether an existing Monitoring resource with the given ID exists.
+func MonitoringExists(ctx *pulumi.Context,
+	id pulumi.StringInput, state *MonitoringState, opts ...pulumi.ResourceOption) pulumi.BoolOutput {
+	return ctx.ExistsResource("weir:index:Monitoring", id, state, "", opts...)
+}
+
 type monitoringArgs struct {
 	// The address of the Alertmanager that receives the alerts, as host:port. Separate several addresses with commas.
 	Alertmanager *string `pulumi:"alertmanager"`

@@ -71,6 +71,12 @@ func (PreflightState) ElementType() reflect.Type {
 	return reflect.TypeOf((*preflightState)(nil)).Elem()
 }
 
+// PreflightExists checks whether an existing Preflight resource with the given ID exists.
+func PreflightExists(ctx *pulumi.Context,
+	id pulumi.StringInput, state *PreflightState, opts ...pulumi.ResourceOption) pulumi.BoolOutput {
+	return ctx.ExistsResource("weir:index:Preflight", id, state, "", opts...)
+}
+
 type preflightArgs struct {
 	// The name of the cluster that owns the machines.
 	Cluster string `pulumi:"cluster"`

@@ -68,6 +68,12 @@ func (RebalanceState) ElementType() reflect.Type {
 	return reflect.TypeOf((*rebalanceState)(nil)).Elem()
 }
 
+// RebalanceExists checks whether an existing Rebalance resource with the given ID exists.
+func RebalanceExists(ctx *pulumi.Context,
+	id pulumi.StringInput, state *RebalanceState, opts ...pulumi.ResourceOption) pulumi.BoolOutput {
+	return ctx.ExistsResource("weir:index:Rebalance", id, state, "", opts...)
+}
+
 type rebalanceArgs struct {
 	// The cluster of a Kafka resource that the same provider has updated before.
 	Cluster string `pulumi:"cluster"`

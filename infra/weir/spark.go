@@ -110,6 +110,12 @@ func (SparkState) ElementType() reflect.Type {
 	return reflect.TypeOf((*sparkState)(nil)).Elem()
 }
 
+// SparkExists checks whether an existing Spark resource with the given ID exists.
+func SparkExists(ctx *pulumi.Context,
+	id pulumi.StringInput, state *SparkState, opts ...pulumi.ResourceOption) pulumi.BoolOutput {
+	return ctx.ExistsResource("weir:index:Spark", id, state, "", opts...)
+}
+
 type sparkArgs struct {
 	// The name of the cluster that owns the machines.
 	Cluster string `pulumi:"cluster"`

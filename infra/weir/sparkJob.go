@@ -143,6 +143,12 @@ func (SparkJobState) ElementType() reflect.Type {
 	return reflect.TypeOf((*sparkJobState)(nil)).Elem()
 }
 
+// SparkJobExists checks whether an existing SparkJob resource with the given ID exists.
+func SparkJobExists(ctx *pulumi.Context,
+	id pulumi.StringInput, state *SparkJobState, opts ...pulumi.ResourceOption) pulumi.BoolOutput {
+	return ctx.ExistsResource("weir:index:SparkJob", id, state, "", opts...)
+}
+
 type sparkJobArgs struct {
 	// The address that executors use to reach the driver's machine.
 	Address string `pulumi:"address"`

@@ -124,6 +124,12 @@ func (TopicState) ElementType() reflect.Type {
 	return reflect.TypeOf((*topicState)(nil)).Elem()
 }
 
+// TopicExists checks whether an existing Topic resource with the given ID exists.
+func TopicExists(ctx *pulumi.Context,
+	id pulumi.StringInput, state *TopicState, opts ...pulumi.ResourceOption) pulumi.BoolOutput {
+	return ctx.ExistsResource("weir:index:Topic", id, state, "", opts...)
+}
+
 type topicArgs struct {
 	// The cluster's brokers, with root access to their machines. If omitted, the provider's client credentials are used.
 	Brokers []BrokerRef `pulumi:"brokers"`

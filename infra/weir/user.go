@@ -112,6 +112,12 @@ func (UserState) ElementType() reflect.Type {
 	return reflect.TypeOf((*userState)(nil)).Elem()
 }
 
+// UserExists checks whether an existing User resource with the given ID exists.
+func UserExists(ctx *pulumi.Context,
+	id pulumi.StringInput, state *UserState, opts ...pulumi.ResourceOption) pulumi.BoolOutput {
+	return ctx.ExistsResource("weir:index:User", id, state, "", opts...)
+}
+
 type userArgs struct {
 	// The PEM-encoded CA certificate that clients use to verify the brokers.
 	Authority *string `pulumi:"authority"`

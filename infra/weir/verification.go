@@ -76,6 +76,12 @@ func (VerificationState) ElementType() reflect.Type {
 	return reflect.TypeOf((*verificationState)(nil)).Elem()
 }
 
+// VerificationExists checks whether an existing Verification resource with the given ID exists.
+func VerificationExists(ctx *pulumi.Context,
+	id pulumi.StringInput, state *VerificationState, opts ...pulumi.ResourceOption) pulumi.BoolOutput {
+	return ctx.ExistsResource("weir:index:Verification", id, state, "", opts...)
+}
+
 type verificationArgs struct {
 	// The cluster's inventory, as JSON.
 	Inventory string `pulumi:"inventory"`

@@ -117,6 +117,12 @@ func (ZooKeeperState) ElementType() reflect.Type {
 	return reflect.TypeOf((*zooKeeperState)(nil)).Elem()
 }
 
+// ZooKeeperExists checks whether an existing ZooKeeper resource with the given ID exists.
+func ZooKeeperExists(ctx *pulumi.Context,
+	id pulumi.StringInput, state *ZooKeeperState, opts ...pulumi.ResourceOption) pulumi.BoolOutput {
+	return ctx.ExistsResource("weir:index:ZooKeeper", id, state, "", opts...)
+}
+
 type zooKeeperArgs struct {
 	// Whether each server may adopt an existing, manually started server that uses the same data directory.
 	Adopt *bool `pulumi:"adopt"`

@@ -19,7 +19,7 @@ func TestDial_ExplainsRejectedAgent(t *testing.T) {
 		"no keys":                     {0, "tried nothing", "the agent has no keys"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			h := remotetest.Start(t, remotetest.Config{}).Host() // x/crypto's server allows 6 attempts
+			h := remotetest.Start(t, remotetest.Config{}).Host() // allows 6 attempts
 			h.PrivateKey = ""
 			h.Agent = true
 			startAgent(t, unauthorizedKeys(t, test.keys)...)

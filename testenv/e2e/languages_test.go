@@ -45,7 +45,7 @@ type twoStacks struct{ platform, app guest }
 func testExamples_PlatformAndApplication(t *testing.T) {
 	root := withPackage(t)
 	root.in("application").must(t, 0, `/usr/bin/python3 -m venv --without-pip venv
-python3 -m pip --python venv/bin/python install --quiet --no-compile -r requirements.txt mypy==1.18.2 "$REPO"/dist/pulumi_weir-*.tar.gz
+python3 -m pip --python venv/bin/python install --quiet --no-compile -r requirements.txt mypy==2.5.0 "$REPO"/dist/pulumi_weir-*.tar.gz
 venv/bin/mypy --strict __main__.py && chown -R nobody . && chmod 700 ../platform`)
 	s := twoStacks{root.inStack(t, "platform"), root.asNobody("--clear-groups").inStack(t, "application")}
 	wantAll(t, s.app.must(t, pulumiFailed, "pulumi preview"), "set its bootstrapServers")
@@ -171,7 +171,7 @@ func testExamples_Article(t *testing.T) {
 	g.edit(t, "main.go", "Verify:", fmt.Sprintf("Name: pulumi.String(%q), Verify:", exampleStack), "Heap:", fmt.Sprintf("JvmOptions: pulumi.String(%q), Heap:", quickJVM))
 	g.must(t, 0, `pulumi plugin install resource weir 0.1.0 --file ../dist/pulumi-resource-weir-v0.1.0-linux-*.tar.gz
 mkdir -p sdks/weir-weir && cp -R "$REPO/infra/weir" sdks/weir-weir/ && echo 'module weir/infra' >sdks/weir-weir/go.mod
-go -C sdks/weir-weir mod edit -go 1.26.0
+go -C sdks/weir-weir mod edit -go 1.27.0
 go mod tidy`)
 	g.must(t, 1, `grep -rlF "$(dirname "$PWD")" --exclude-dir=home --exclude-dir=.pulumi .`)
 	g.must(t, 0, "pulumi up --yes")

@@ -31,7 +31,7 @@ go build -C "$root/.ci/tools/sdkgen" -ldflags '-s -w' -o "$root/bin/sdkgen" .
 archive "pulumi_weir-$version" "pulumi_weir-$version.tar.gz"
 
 "$root/bin/sdkgen" nodejs source <"$schema"
-npm install --prefix . --loglevel=error --prefer-offline --ignore-scripts --no-audit --no-fund "@pulumi/pulumi@${pulumi#v}" typescript@5.9.3 @types/node@20.19.9 >&2
+npm install --prefix . --loglevel=error --prefer-offline --ignore-scripts --no-audit --no-fund "@pulumi/pulumi@${pulumi#v}" typescript@6.0.3 @types/node@26.6.13 >&2
 node_modules/.bin/tsc --project source --outDir package --skipLibCheck --sourceMap false
 cp source/package.json package/
 archive package "pulumi-weir-$version.tgz"

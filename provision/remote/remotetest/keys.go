@@ -83,6 +83,7 @@ func (c Config) server() *ssh.ServerConfig {
 	switch {
 	case c.Password == "":
 		s.PublicKeyCallback = c.acceptKey
+		s.MaxAuthTries = 3 // x/crypto rejects twice that many keys before it disconnects, and sshd rejects 6
 	case c.Interactive:
 		s.KeyboardInteractiveCallback = c.ask
 	default:

@@ -193,6 +193,15 @@ func (*snapshotManager) Write(*deploy.Snapshot) error         { return nil }
 func (*snapshotManager) RebuiltBaseState() error              { return nil }
 func (*snapshotManager) SetSnippets([]resource.Snippet) error { return nil }
 
+// SupportsStateMigrations reports false, so a program with a state migration requires the Pulumi CLI. The journal
+// rewrites resources in place whenever it replays a migration, which is unsafe while the engine uses them.
+func (*snapshotManager) SupportsStateMigrations() bool { return false }
+
+// StateMigration always fails.
+func (*snapshotManager) StateMigration(*deploy.StateMigrationTransaction) error {
+	return deploy.ErrStateMigrationsUnsupported
+}
+
 // Close saves the state, including the results of read-only steps.
 func (k *snapshotManager) Close() error {
 	k.saving.Lock()

@@ -63,6 +63,38 @@ func TestRun_SavesStateAroundEveryStep(t *testing.T) {
 	}
 }
 
+func TestRun_RejectsStateMigration(t *testing.T) {
+	s := emptyStack(t)
+	serveItems(t, s)
+	s.Program = declareItems(map[string]string{"a": "1"})
+	if err := s.Run(t.Context(), apitype.UpdateUpdate, false, func(events.EngineEvent) {}); err != nil {
+		t.Fatal(err)
+	}
+
+	migrate := func(_ context.Context, args *pulumi.StateMigrationArgs) (*pulumi.StateMigrationResult, error) {
+		args.OldState[0]["outputs"] = map[string]any{"value": "migrated"}
+		return &pulumi.StateMigrationResult{NewState: args.OldState}, nil
+	}
+	s.Program = func(ctx *pulumi.Context) error {
+		inputs := pulumi.Map{"value": pulumi.String("1")}
+		migrations := pulumi.StateMigrations([]pulumi.StateMigration{migrate})
+		return ctx.RegisterResource(itemType, "a", inputs, &pulumi.CustomResourceState{}, migrations)
+	}
+	var messages strings.Builder
+	err := s.Run(t.Context(), apitype.UpdateUpdate, false, func(e events.EngineEvent) {
+		if e.DiagnosticEvent != nil {
+			messages.WriteString(e.DiagnosticEvent.Message)
+		}
+	})
+	if err == nil || !strings.Contains(messages.String(), "does not support state migrations") {
+		t.Errorf("got error %v and messages %q, want the migration to be rejected", err, messages.String())
+	}
+	state := describeState(s)
+	if state != "a=1" {
+		t.Errorf("got state %q, want a=1", state)
+	}
+}
+
 // emptyStack returns a stack on which no operation has run.
 func emptyStack(t *testing.T) Stack {
 	t.Helper()
