@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"bufio"
 	"bytes"
 	"cmp"
 	"errors"
@@ -205,13 +206,18 @@ type knownHosts struct {
 // original returns the user's file name for a path that may be a temporary copy.
 func (k *knownHosts) original(file string) string { return cmp.Or(k.originals[file], file) }
 
-// readKnownHosts reads the files that exist; at least one must. The library rejects a whole file if it cannot
-// parse one line, such as an SSH-1 key or a new key type. OpenSSH skips such lines (hostkeys_foreach), and so
-// does this function.
+// readKnownHosts reads the files that exist; at least one must. Like OpenSSH (hostkeys_foreach), it skips invalid
+// lines, such as an SSH-1 key or a new key type. So does the library, but it rejects a file that has an oversized
+// line or only invalid ones.
 func readKnownHosts(files []string, o *options) (*knownHosts, error) {
 	present, err := existing(files)
 	if err != nil {
 		return nil, err
+	}
+	for _, file := range present {
+		if err := warnAboutInvalidLines(file, o); err != nil {
+			return nil, err
+		}
 	}
 	if db, err := knownhosts.NewDB(present...); err == nil {
 		return &knownHosts{HostKeyDB: db}, nil
@@ -225,12 +231,8 @@ func readKnownHosts(files []string, o *options) (*knownHosts, error) {
 	var copies []string
 	for i, file := range present {
 		readable := filepath.Join(dir, strconv.Itoa(i))
-		bad, err := copyReadable(readable, file)
-		if err != nil {
+		if err := copyReadable(readable, file); err != nil {
 			return nil, err
-		}
-		if _, warned := o.warned.LoadOrStore(file, true); !warned && len(bad) > 0 {
-			o.log.Warn("ignoring invalid lines in known_hosts", "file", file, "lines", strings.Join(bad, ","))
 		}
 		k.originals[readable], copies = file, append(copies, readable)
 	}
@@ -257,44 +259,55 @@ func existing(files []string) (present []string, missing error) {
 	return present, missing
 }
 
-// copyReadable copies a file and blanks out the lines that cannot be parsed, so that line numbers are
-// preserved. It returns the numbers of the blanked lines.
-func copyReadable(to, from string) (bad []string, err error) {
-	text, err := os.ReadFile(from)
+// warnAboutInvalidLines logs the numbers of a file's invalid lines, once for each file.
+func warnAboutInvalidLines(file string, o *options) error {
+	_, checked := o.warned.LoadOrStore(file, true)
+	if checked {
+		return nil
+	}
+	text, err := os.ReadFile(file)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	lines := bytes.Split(text, []byte("\n"))
-	unreadable, err := findUnreadable(to, lines, 0)
-	if err != nil {
-		return nil, err
+	var numbers []string
+	for i, line := range strings.Split(string(text), "\n") {
+		if !isValidKnownHostsLine(line) {
+			numbers = append(numbers, strconv.Itoa(i+1))
+		}
 	}
-	for _, i := range unreadable {
-		lines[i] = nil
-		bad = append(bad, strconv.Itoa(i+1))
+	if len(numbers) > 0 {
+		o.log.Warn("ignoring invalid lines in known_hosts", "file", file, "lines", strings.Join(numbers, ","))
 	}
-	return bad, os.WriteFile(to, bytes.Join(lines, []byte("\n")), 0o600)
+	return nil
 }
 
-// findUnreadable returns the indexes of the lines that the library rejects. It bisects with the library's own
-// parser, because a second parser might disagree with it. first is the index of lines[0] in the file.
-func findUnreadable(scratch string, lines [][]byte, first int) ([]int, error) {
-	if err := os.WriteFile(scratch, bytes.Join(lines, []byte("\n")), 0o600); err != nil {
-		return nil, err
-	}
-	if _, err := xknownhosts.New(scratch); err == nil {
-		return nil, nil
-	}
-	if len(lines) == 1 {
-		return []int{first}, nil
-	}
-	half := len(lines) / 2
-	front, err := findUnreadable(scratch, lines[:half], first)
+// copyReadable copies a file and blanks out the invalid lines, so that line numbers are preserved.
+func copyReadable(to, from string) error {
+	text, err := os.ReadFile(from)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	back, err := findUnreadable(scratch, lines[half:], first+half)
-	return append(front, back...), err
+	lines := strings.Split(string(text), "\n")
+	for i, line := range lines {
+		if !isValidKnownHostsLine(line) {
+			lines[i] = ""
+		}
+	}
+	return os.WriteFile(to, []byte(strings.Join(lines, "\n")), 0o600)
+}
+
+// isValidKnownHostsLine reports whether a line is empty, a comment, or an entry with a supported marker and key.
+// The knownhosts library does not report which lines it skips.
+func isValidKnownHostsLine(line string) bool {
+	if len(line) >= bufio.MaxScanTokenSize {
+		return false
+	}
+	line = strings.TrimSpace(line)
+	if line == "" || strings.HasPrefix(line, "#") {
+		return true
+	}
+	marker, _, _, _, _, err := ssh.ParseKnownHosts([]byte(line))
+	return err == nil && slices.Contains([]string{"", "cert-authority", "revoked"}, marker)
 }
 
 // krlMagic is the header of a binary key revocation list, as created by ssh-keygen -k.

@@ -135,6 +135,31 @@ func TestKnownHosts_WarnsOnceAboutInvalidLines(t *testing.T) {
 	}
 }
 
+// The library skips most invalid lines silently, unless they are the only ones in a file.
+func TestKnownHosts_WarnsAboutEachInvalidLine(t *testing.T) {
+	h := remotetest.Start(t, remotetest.Config{}).Host()
+	valid := "127.0.0.1 " + strings.TrimSpace(h.HostKey) + " a comment of several words\r\n"
+	h.HostKey = ""
+	for invalid := range strings.Lines(invalidLines) {
+		for want, files := range map[string][]string{
+			"lines=3\n": {writeFile(t, valid+"# comment\n"+invalid+valid)},
+			"lines=1\n": {writeFile(t, invalid), writeFile(t, valid)},
+		} {
+			var log bytes.Buffer
+			logger := slog.New(slog.NewTextHandler(&log, nil))
+			h.KnownHosts = strings.Join(files, "\n")
+			client, err := remote.Dial(t.Context(), h, remote.WithSystemKnownHosts(), remote.WithLogger(logger))
+			if err != nil {
+				t.Fatalf("%.40q: %v", invalid, err)
+			}
+			client.Close()
+			if !strings.Contains(log.String(), want) {
+				t.Errorf("%.40q: got the warnings %q, want %q", invalid, log.String(), want)
+			}
+		}
+	}
+}
+
 // TestKnownHosts_DefaultImpliesKnownHosts2 checks that known_hosts2 is also read when known_hosts is configured, as
 // ssh does by default, and that errors name the original file rather than a copy.
 func TestKnownHosts_DefaultImpliesKnownHosts2(t *testing.T) {
