@@ -23,7 +23,15 @@ func extract(root, commit, dir string) error {
 	if _, err := run(dir, archive, "tar", "-xf", "-"); err != nil {
 		return err
 	}
-	// Use the current stub. Otherwise any edit to it, even to a comment, would compile Pulumi's SDK a second time.
+	return copyDependencies(root, dir)
+}
+
+// copyDependencies gives the module in dir the requirements and the stub of the one at root. Otherwise an upgrade of
+// a library, or any edit to the stub, would compile Pulumi's SDK a second time.
+func copyDependencies(root, dir string) error {
+	if _, err := run(root, nil, "cp", "go.mod", "go.sum", dir); err != nil {
+		return err
+	}
 	if err := os.RemoveAll(filepath.Join(dir, stub)); err != nil {
 		return err
 	}

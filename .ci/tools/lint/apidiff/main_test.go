@@ -125,6 +125,7 @@ func repository(t *testing.T) (root, commit string) {
 	t.Setenv("GIT_CONFIG_GLOBAL", os.DevNull) // ignore the user's hooks and commit signing
 	root = t.TempDir()
 	write(t, root, "go.mod", "module weir\n\ngo 1.26.0\n")
+	write(t, root, "go.sum", "")
 	write(t, root, stub+"/go.mod", "module stub\n")
 	write(t, root, "api/api.go", "package api\n"+config+parse)
 	git(t, root, "init")
