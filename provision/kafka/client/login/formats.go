@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"crypto"
+	"crypto/sha1"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -140,13 +141,30 @@ func readPEM(text []byte, keyPassword *string) (s store, err error) {
 	return s, err
 }
 
-func readJKS(text []byte, password string, keyPassword *string) (s store, err error) {
+// jksDigestPrefix is the text between the password and the content in the digest of a JKS file.
+const jksDigestPrefix = "Mighty Aphrodite"
+
+// loadJKS parses a JKS file. Like Java, it skips the integrity check if there is no password.
+func loadJKS(text []byte, password string) (keystore.KeyStore, error) {
 	jks := keystore.New(keystore.WithOrderedAliases())
-	switch err := jks.Load(bytes.NewReader(text), []byte(password)); {
-	case err == nil, password == "" && len(jks.Aliases()) > 0: // without a password, Java skips the integrity check too
-	case strings.Contains(err.Error(), "invalid digest"): // the library has no error value for it
-		return s, errStorePassword
-	default:
+	reader := bytes.NewReader(text)
+	err := jks.Load(reader, []byte(password))
+	if err == nil || !strings.Contains(err.Error(), "invalid digest") { // the library has no error value for it
+		return jks, err
+	}
+	if password != "" {
+		return jks, errStorePassword
+	}
+	// The library cannot skip the check, so replace the digest that it has just read with that of an empty password.
+	content := text[:len(text)-reader.Len()-sha1.Size]
+	digest := sha1.Sum(slices.Concat([]byte(jksDigestPrefix), content))
+	err = jks.Load(bytes.NewReader(slices.Concat(content, digest[:])), nil)
+	return jks, err
+}
+
+func readJKS(text []byte, password string, keyPassword *string) (s store, err error) {
+	jks, err := loadJKS(text, password)
+	if err != nil {
 		return s, err
 	}
 	for _, alias := range jks.Aliases() {

@@ -84,6 +84,39 @@ func TestNewIdentity_ReadsAllKeystoreFormats(t *testing.T) {
 	}
 }
 
+func TestReadJKS_SkipsIntegrityCheckWithoutPassword(t *testing.T) {
+	ca, err := certificate.NewCA("test", time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	root, err := certificate.Parse(ca.Certificate)
+	if err != nil {
+		t.Fatal(err)
+	}
+	trust := keystore.New()
+	entry := keystore.TrustedCertificateEntry{Certificate: keystore.Certificate{Type: "X509", Content: root.Raw}}
+	if err := trust.SetTrustedCertificateEntry("ca", entry); err != nil {
+		t.Fatal(err)
+	}
+	var file bytes.Buffer
+	if err := trust.Store(&file, []byte("changeit")); err != nil {
+		t.Fatal(err)
+	}
+
+	for name, text := range map[string]string{"unchanged": file.String(), "with a final newline": file.String() + "\n"} {
+		s, err := readJKS([]byte(text), "", nil)
+		if err != nil || len(s.certificates) != 1 || !s.certificates[0].Equal(root) {
+			t.Errorf("%s: got %d certificates and error %v, want the CA", name, len(s.certificates), err)
+		}
+	}
+	for length := range file.Len() {
+		_, err := readJKS(file.Bytes()[:length], "", nil)
+		if err == nil {
+			t.Fatalf("the first %d of %d bytes were accepted", length, file.Len())
+		}
+	}
+}
+
 func TestIdentity_JobsSkipNamesOnlyIfGoCannotMatchThem(t *testing.T) {
 	id := Identity{Certificate: tls.Certificate{Leaf: &x509.Certificate{Subject: pkix.Name{CommonName: "k1.example.org"}, IPAddresses: []net.IP{{192, 0, 2, 1}}}}}
 	for host, want := range map[string]bool{"k1.example.org": true, "192.0.2.1": false, "k2.example.org": false} {
