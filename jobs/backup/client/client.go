@@ -96,11 +96,9 @@ func Retry[T any](ctx context.Context, try func() (T, error)) (T, error) {
 	}, backoff.WithBackOff(pauses), backoff.WithMaxElapsedTime(retryTimeout))
 }
 
-// errUnknownTopicID has no constant in sarama.
-const errUnknownTopicID sarama.KError = 100
-
 var temporary = []sarama.KError{
-	sarama.ErrUnknownTopicOrPartition, errUnknownTopicID, sarama.ErrLeaderNotAvailable, sarama.ErrNotLeaderForPartition, sarama.ErrRequestTimedOut,
+	sarama.ErrUnknownTopicOrPartition, sarama.ErrUnknownTopicID, sarama.ErrLeaderNotAvailable,
+	sarama.ErrNotLeaderForPartition, sarama.ErrRequestTimedOut,
 	sarama.ErrReplicaNotAvailable, sarama.ErrNetworkException, sarama.ErrOffsetsLoadInProgress, sarama.ErrConsumerCoordinatorNotAvailable,
 	sarama.ErrNotCoordinatorForConsumer, sarama.ErrNotEnoughReplicas, sarama.ErrNotEnoughReplicasAfterAppend, sarama.ErrNotController,
 	sarama.ErrKafkaStorageError, sarama.ErrFencedLeaderEpoch, sarama.ErrUnknownLeaderEpoch, sarama.ErrOffsetNotAvailable,

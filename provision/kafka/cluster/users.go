@@ -19,7 +19,6 @@ import (
 var mechanisms = map[string]sarama.ScramMechanismType{access.SCRAM256: sarama.SCRAM_MECHANISM_SHA_256, access.SCRAM512: sarama.SCRAM_MECHANISM_SHA_512}
 
 const (
-	errNoSuchUser    = sarama.KError(91) // RESOURCE_NOT_FOUND, which sarama does not define
 	scramIterations  = 8192
 	scramSaltInBytes = 24
 	// revokedIterations is an unusual iteration count that marks a credential as revoked.
@@ -36,7 +35,7 @@ func (a *Admin) Passwords(ctx context.Context, names ...string) (map[string][]st
 			return err
 		}
 		for _, user := range results {
-			if user.ErrorCode == errNoSuchUser {
+			if user.ErrorCode == sarama.ErrResourceNotFound {
 				continue
 			}
 			if err := responseError(user.ErrorCode, user.ErrorMessage); err != nil {

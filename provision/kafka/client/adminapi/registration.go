@@ -65,7 +65,8 @@ func (a Access) Fenced(ctx context.Context, address string) ([]int32, error) {
 func (a Access) Unregister(ctx context.Context, address string, id int32) error {
 	request := kmsg.NewPtrUnregisterBrokerRequest()
 	request.BrokerID = id
-	if _, err := Call[*kmsg.UnregisterBrokerResponse](ctx, a, address, request); !errors.Is(err, notRegistered) {
+	_, err := Call[*kmsg.UnregisterBrokerResponse](ctx, a, address, request)
+	if !errors.Is(err, sarama.ErrBrokerIDNotRegistered) {
 		return err
 	}
 	return nil
@@ -76,17 +77,12 @@ func (a Access) Unregister(ctx context.Context, address string, id int32) error 
 func (a Access) UnregisterController(ctx context.Context, address string, id int32) error {
 	request := kmsg.NewPtrUnregisterControllerRequest()
 	request.ControllerID = id
-	if _, err := Call[*kmsg.UnregisterControllerResponse](ctx, a, address, request); !errors.Is(err, controllerNotRegistered) {
+	_, err := Call[*kmsg.UnregisterControllerResponse](ctx, a, address, request)
+	if !errors.Is(err, sarama.ErrControllerIDNotRegistered) {
 		return err
 	}
 	return nil
 }
-
-// The error codes BROKER_ID_NOT_REGISTERED and CONTROLLER_ID_NOT_REGISTERED, which sarama does not define.
-const (
-	notRegistered           = sarama.KError(102)
-	controllerNotRegistered = sarama.KError(136)
-)
 
 const (
 	// fencedVersion is the first DescribeCluster version that reports fenced brokers (KIP-1073, 4.0).

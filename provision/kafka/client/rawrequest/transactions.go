@@ -35,13 +35,10 @@ func Transactions(coordinator *sarama.Broker, filter sarama.ListTransactionsRequ
 		switch t.ErrorCode {
 		case sarama.ErrNoError:
 			found = append(found, t)
-		case ErrTransactionalIDNotFound: // it has expired since it was listed
+		case sarama.ErrTransactionalIDNotFound: // it has expired since it was listed
 		default:
 			return nil, t.ErrorCode
 		}
 	}
 	return found, nil
 }
-
-// ErrTransactionalIDNotFound is an error code for which sarama has no name.
-const ErrTransactionalIDNotFound sarama.KError = 105

@@ -52,7 +52,7 @@ func (c Cluster) Describe(ctx context.Context, id string) (Transaction, error) {
 			switch s.ErrorCode {
 			case sarama.ErrNoError:
 				return fromCoordinator(node, s), nil
-			case rawrequest.ErrTransactionalIDNotFound:
+			case sarama.ErrTransactionalIDNotFound:
 				return Transaction{}, fmt.Errorf("transactional id %q does not exist", id)
 			case sarama.ErrTransactionalIDAuthorizationFailed:
 				return Transaction{}, fmt.Errorf("describe transaction %q: %w", id, adminapi.MissingPermission("that transactional id", "Describe"))
