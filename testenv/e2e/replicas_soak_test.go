@@ -13,7 +13,8 @@ import (
 // it must not start first and become leader.
 func TestUp_StartsEmptyBrokerLastAfterFullOutage_Soak(t *testing.T) {
 	p := cluster(t)
-	seedTopicOn(t, "kept-while-down", 2, 0)
+	// Both surviving brokers need a replica, because the first to start can remove the other from the ISR.
+	seedTopicOn(t, "kept-while-down", 2, 0, 1)
 	for _, name := range []string{"weir-1", "weir-2", "weir-3"} {
 		inside(t, name, "systemctl", "kill", "--signal", "KILL", "weir-kafka.service")
 		inside(t, name, "systemctl", "stop", "weir-kafka.service")
