@@ -155,7 +155,7 @@ func loadJKS(text []byte, password string) (keystore.KeyStore, error) {
 	if password != "" {
 		return jks, errStorePassword
 	}
-	// The library cannot skip the check, so replace the digest that it has just read with that of an empty password.
+	// The library cannot skip the check, so replace the digest that it has just read with an empty password's digest.
 	content := text[:len(text)-reader.Len()-sha1.Size]
 	digest := sha1.Sum(slices.Concat([]byte(jksDigestPrefix), content))
 	err = jks.Load(bytes.NewReader(slices.Concat(content, digest[:])), nil)
