@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/IBM/sarama"
@@ -443,9 +444,14 @@ func configure(t *testing.T, kind sarama.ConfigResourceType, name, key, value st
 	t.Helper()
 	a := admin(t)
 	t.Cleanup(func() {
-		err := a.IncrementalAlterConfig(kind, name, map[string]sarama.IncrementalAlterConfigsEntry{
-			key: {Operation: sarama.IncrementalAlterConfigsOperationDelete},
-		}, false)
+		var err error
+		// sarama sends a topic's request to a random broker, which an earlier cleanup may only just have started.
+		eventually(t, "a broker accepts the connection", func() bool {
+			err = a.IncrementalAlterConfig(kind, name, map[string]sarama.IncrementalAlterConfigsEntry{
+				key: {Operation: sarama.IncrementalAlterConfigsOperationDelete},
+			}, false)
+			return !errors.Is(err, syscall.ECONNREFUSED)
+		})
 		if err != nil {
 			t.Error(err)
 		}
