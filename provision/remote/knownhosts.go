@@ -1,12 +1,10 @@
 package remote
 
 import (
-	"bufio"
 	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
-	"io/fs"
 	"net"
 	"os"
 	"path/filepath"
@@ -195,119 +193,6 @@ func knownHostsCause(err error, offered ssh.PublicKey, db *knownHosts, file, nam
 		return mismatch
 	}
 	return err
-}
-
-// knownHosts holds the entries of known_hosts files, excluding lines that cannot be parsed.
-type knownHosts struct {
-	*knownhosts.HostKeyDB
-	originals map[string]string // maps the path of a cleaned copy to the original path
-}
-
-// original returns the user's file name for a path that may be a temporary copy.
-func (k *knownHosts) original(file string) string { return cmp.Or(k.originals[file], file) }
-
-// readKnownHosts reads the files that exist; at least one must. Like OpenSSH (hostkeys_foreach), it skips invalid
-// lines, such as an SSH-1 key or a new key type. So does the library, but it rejects a file that has an oversized
-// line or only invalid ones.
-func readKnownHosts(files []string, o *options) (*knownHosts, error) {
-	present, err := existing(files)
-	if err != nil {
-		return nil, err
-	}
-	for _, file := range present {
-		if err := warnAboutInvalidLines(file, o); err != nil {
-			return nil, err
-		}
-	}
-	if db, err := knownhosts.NewDB(present...); err == nil {
-		return &knownHosts{HostKeyDB: db}, nil
-	}
-	dir, err := os.MkdirTemp("", "weir-known-hosts-")
-	if err != nil {
-		return nil, err
-	}
-	defer os.RemoveAll(dir) // contains only public keys
-	k := &knownHosts{originals: make(map[string]string)}
-	var copies []string
-	for i, file := range present {
-		readable := filepath.Join(dir, strconv.Itoa(i))
-		if err := copyReadable(readable, file); err != nil {
-			return nil, err
-		}
-		k.originals[readable], copies = file, append(copies, readable)
-	}
-	k.HostKeyDB, err = knownhosts.NewDB(copies...)
-	return k, err
-}
-
-// existing returns the files that exist. If none does, it returns the error for the first file.
-func existing(files []string) (present []string, missing error) {
-	for _, file := range files {
-		_, err := os.Stat(file)
-		switch {
-		case err == nil:
-			present = append(present, file)
-		case !errors.Is(err, fs.ErrNotExist):
-			return nil, err
-		default:
-			missing = cmp.Or(missing, err)
-		}
-	}
-	if len(present) > 0 {
-		missing = nil
-	}
-	return present, missing
-}
-
-// warnAboutInvalidLines logs the numbers of a file's invalid lines, once for each file.
-func warnAboutInvalidLines(file string, o *options) error {
-	_, checked := o.warned.LoadOrStore(file, true)
-	if checked {
-		return nil
-	}
-	text, err := os.ReadFile(file)
-	if err != nil {
-		return err
-	}
-	var numbers []string
-	for i, line := range strings.Split(string(text), "\n") {
-		if !isValidKnownHostsLine(line) {
-			numbers = append(numbers, strconv.Itoa(i+1))
-		}
-	}
-	if len(numbers) > 0 {
-		o.log.Warn("ignoring invalid lines in known_hosts", "file", file, "lines", strings.Join(numbers, ","))
-	}
-	return nil
-}
-
-// copyReadable copies a file and blanks out the invalid lines, so that line numbers are preserved.
-func copyReadable(to, from string) error {
-	text, err := os.ReadFile(from)
-	if err != nil {
-		return err
-	}
-	lines := strings.Split(string(text), "\n")
-	for i, line := range lines {
-		if !isValidKnownHostsLine(line) {
-			lines[i] = ""
-		}
-	}
-	return os.WriteFile(to, []byte(strings.Join(lines, "\n")), 0o600)
-}
-
-// isValidKnownHostsLine reports whether a line is empty, a comment, or an entry with a supported marker and key.
-// The knownhosts library does not report which lines it skips.
-func isValidKnownHostsLine(line string) bool {
-	if len(line) >= bufio.MaxScanTokenSize {
-		return false
-	}
-	line = strings.TrimSpace(line)
-	if line == "" || strings.HasPrefix(line, "#") {
-		return true
-	}
-	marker, _, _, _, _, err := ssh.ParseKnownHosts([]byte(line))
-	return err == nil && slices.Contains([]string{"", "cert-authority", "revoked"}, marker)
 }
 
 // krlMagic is the header of a binary key revocation list, as created by ssh-keygen -k.

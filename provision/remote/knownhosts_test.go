@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -139,8 +140,12 @@ func TestKnownHosts_WarnsOnceAboutInvalidLines(t *testing.T) {
 func TestKnownHosts_WarnsAboutEachInvalidLine(t *testing.T) {
 	h := remotetest.Start(t, remotetest.Config{}).Host()
 	valid := "127.0.0.1 " + strings.TrimSpace(h.HostKey) + " a comment of several words\r\n"
+	lines := slices.Collect(strings.Lines(invalidLines))
+	for _, hosts := range []string{"|1|truncated", "|1|c2FsdA==|*", "|2|c2FsdA==|aGFzaA==", "[db-1]", "db-1,!"} {
+		lines = append(lines, hosts+" "+h.HostKey)
+	}
 	h.HostKey = ""
-	for invalid := range strings.Lines(invalidLines) {
+	for _, invalid := range lines {
 		for want, files := range map[string][]string{
 			"lines=3\n": {writeFile(t, valid+"# comment\n"+invalid+valid)},
 			"lines=1\n": {writeFile(t, invalid), writeFile(t, valid)},
@@ -157,6 +162,18 @@ func TestKnownHosts_WarnsAboutEachInvalidLine(t *testing.T) {
 				t.Errorf("%.40q: got the warnings %q, want %q", invalid, log.String(), want)
 			}
 		}
+	}
+}
+
+func TestKnownHosts_DamagedHashDoesNotIdentifyHost(t *testing.T) {
+	h := remotetest.Start(t, remotetest.Config{}).Host()
+	truncated := knownhosts.HashHostname("127.0.0.1")[:41]
+	h.KnownHosts = writeFile(t, truncated+" "+h.HostKey)
+	h.HostKey = ""
+	quiet := remote.WithLogger(slog.New(slog.DiscardHandler))
+	_, err := remote.Dial(t.Context(), h, remote.WithSystemKnownHosts(), quiet)
+	if !as[*remote.UnknownHostError](err) {
+		t.Errorf("got %v, want an unknown host", err)
 	}
 }
 
