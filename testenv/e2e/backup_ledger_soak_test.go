@@ -38,7 +38,8 @@ func TestBackup_Ledger_Soak(t *testing.T) {
 func TestBackup_LedgerOnThreeBrokers_Soak(t *testing.T) {
 	c := newLedgerCluster(t, 3, "4.4.0")
 	t.Run("restores", func(t *testing.T) { runLedger(t, c, 40) })
-	t.Run("drill", c.drill)
+	// The workload can delete records of ledgerPurged while the service is paused, and such a gap fails a drill.
+	t.Run("drill", func(t *testing.T) { c.drill(t, ledgerLog, ledgerTable, ledgerCopy) })
 	t.Run("old records", func(t *testing.T) { restoreOldRecords(t, c, "message.timestamp.before.max.ms") })
 }
 

@@ -37,7 +37,7 @@ func restoreDeletedTopic(t *testing.T, c backupCluster) {
 			t.Errorf("got %v, want an authorization error", err)
 		}
 	})
-	step(t, "drill", c.drill)
+	step(t, "drill", func(t *testing.T) { c.drill(t) })
 	step(t, "stopped service", c.stoppedService)
 	step(t, "restore", func(t *testing.T) {
 		restore := "backup restore --topic orders.* --rename orders.table=copy --yes --time " + state.at
@@ -77,8 +77,13 @@ func restoreDeletedTopic(t *testing.T, c backupCluster) {
 	})
 }
 
-func (c backupCluster) drill(t *testing.T) {
-	out := c.mustOps(t, 0, "backup", "drill", "main").all()
+// drill checks that a drill passes, and deletes its temporary topics. By default, ops selects the topics.
+func (c backupCluster) drill(t *testing.T, topics ...string) {
+	args := []string{"backup", "drill", "main"}
+	for _, topic := range topics {
+		args = append(args, "--topic", topic)
+	}
+	out := c.mustOps(t, 0, args...).all()
 	wantAll(t, out, "the drill passed", "would take about")
 	client := c.client(t, "app", func(*sarama.Config) {})
 	eventually(t, "the temporary topics are gone", func() bool {
