@@ -184,6 +184,9 @@ const (
 	// handshakeTimeout limits key exchange and authentication combined. sshd can take 10 to 20 s if its reverse
 	// DNS lookup hits an unresponsive server.
 	handshakeTimeout = 30 * time.Second
+	// passwordTimeout is the minimum wait for the response to a password. pam_unix delays a rejection by up to
+	// 3 s, and sshd by up to as much again (ensure_minimum_time_since in auth2.c).
+	passwordTimeout = 8 * time.Second
 	// keepaliveInterval is the interval between keepalive requests on an idle connection.
 	keepaliveInterval = 5 * time.Second
 	// keepaliveLost is how long a machine may be unresponsive before the connection is closed. It is long

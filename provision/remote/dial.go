@@ -88,6 +88,12 @@ func handshake(ctx context.Context, h Host, o *options, conn net.Conn, l *login)
 	defer stop()
 	noticed := &noticeConn{Conn: conn}
 	l.stopwatch = newStopwatch(ctx, h)
+	l.extendDeadline = func(limit time.Duration) {
+		extended := time.Now().Add(timeout.Scaled(ctx, limit))
+		if extended.After(deadline) {
+			_ = conn.SetDeadline(extended)
+		}
+	}
 	sshConn, channels, requests, err := ssh.NewClientConn(noticed, h.hostport(), l.config())
 	if err != nil && noticed.dropped() {
 		return nil, unreachable(ctx, ErrDropped)
@@ -110,6 +116,8 @@ type login struct {
 	verify    verifier
 	creds     *credentials
 	stopwatch *stopwatch
+	// extendDeadline lets the handshake continue for at least limit.
+	extendDeadline func(limit time.Duration)
 
 	// mu guards the fields below. The library may still invoke callbacks after the handshake has failed.
 	mu             sync.Mutex
@@ -137,9 +145,13 @@ func (l *login) checkKey(address string, remote net.Addr, key ssh.PublicKey) err
 	return err
 }
 
-// next records the authentication progress. It returns nil so that the library picks the next method from Auth.
+// next records the authentication progress, and allows time for the rejection of a password. It returns nil so that
+// the library picks the next method from Auth.
 func (l *login) next(state *ssh.ClientAuthContext) (ssh.AuthMethod, error) {
 	l.stopwatch.methodsReceived()
+	if l.host.Password != "" {
+		l.extendDeadline(passwordTimeout)
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.authenticating = true

@@ -330,6 +330,46 @@ func TestDial_Timeouts(t *testing.T) {
 	})
 }
 
+func TestDial_WaitsForRejectionOfPassword(t *testing.T) {
+	const handshake = 5 * time.Second
+	for name, test := range map[string]struct {
+		config  remotetest.Config
+		want    func(error) bool
+		elapsed time.Duration
+	}{
+		"slow rejection": {
+			config: remotetest.Config{RejectionDelay: 6 * time.Second},
+			want:   as[*remote.AuthError], elapsed: 6 * time.Second,
+		},
+		"no response to the password": {
+			config: remotetest.Config{RejectionDelay: time.Minute},
+			want:   as[*remote.UnreachableError], elapsed: 8 * time.Second,
+		},
+		"frozen machine": {
+			config: remotetest.Config{Unresponsive: true},
+			want:   as[*remote.UnreachableError], elapsed: handshake,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				test.config.Password = "correct"
+				server, dialer := startInMemory(t, test.config)
+				h := server.Host()
+				h.Password = "wrong"
+				began := time.Now()
+				_, err := remote.Dial(t.Context(), h, dialer, remote.WithTimeouts(time.Second, handshake))
+				elapsed := time.Since(began)
+				if !test.want(err) {
+					t.Errorf("got the wrong kind of error: %v", err)
+				}
+				if elapsed != test.elapsed {
+					t.Errorf("got an error after %v, want one after %v", elapsed, test.elapsed)
+				}
+			})
+		})
+	}
+}
+
 // startInMemory starts a server for a synctest bubble, and returns the option that dials it. Its commands hang.
 func startInMemory(t *testing.T, config remotetest.Config) (*remotetest.Server, remote.Option) {
 	config.Listener = remotetest.NewListener("machine.invalid:22")

@@ -30,6 +30,9 @@ const (
 	sshHandshakeTimeout = 5 * time.Second
 	// sshTimeout bounds the connection and handshake together, including a jump host.
 	sshTimeout = 10 * time.Second
+	// sshPasswordTimeout replaces sshTimeout for a login with a password, which sshd can take 6 s to reject for
+	// each of two authentication methods.
+	sshPasswordTimeout = 25 * time.Second
 	// failureTTL is how long a failed connection attempt is cached, so that a command with many queries waits
 	// for a dead machine only once.
 	failureTTL = 10 * time.Second
@@ -191,12 +194,22 @@ func (s *Session) attempt(m inventory.Machine, factor float64) *attempt {
 	s.attempts[m.Name] = a
 	go func() {
 		defer close(a.done)
-		ctx, cancel := timeout.Limit(timeout.With(s.ctx, factor), sshTimeout)
+		ctx, cancel := timeout.Limit(timeout.With(s.ctx, factor), loginTimeout(m.Host))
 		defer cancel()
 		a.conn, a.err = s.opts.Connect(ctx, m.Host)
 		a.ended = time.Now()
 	}()
 	return a
+}
+
+// loginTimeout returns the timeout for connecting to a machine through its jump hosts.
+func loginTimeout(h remote.Host) time.Duration {
+	for hop := &h; hop != nil; hop = hop.Jump {
+		if hop.Password != "" {
+			return sshPasswordTimeout
+		}
+	}
+	return sshTimeout
 }
 
 // usable reports whether the attempt can be reused at time now. Successful attempts are never reused, because

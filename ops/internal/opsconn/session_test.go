@@ -98,6 +98,40 @@ func TestMachine_CachesConnectFailure(t *testing.T) {
 	}
 }
 
+func TestMachine_WaitsForRejectionOfPassword(t *testing.T) {
+	const twoRejections = 12 * time.Second
+	rejected := errors.New("rejected")
+	connect := func(ctx context.Context, _ remote.Host) (Connection, error) {
+		select {
+		case <-time.After(twoRejections):
+			return nil, rejected
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+	for name, test := range map[string]struct {
+		password string
+		jump     *remote.Host
+		want     error
+	}{
+		"password":             {password: "wrong", want: rejected},
+		"jump host's password": {jump: &remote.Host{Password: "wrong"}, want: rejected},
+		"no password":          {jump: &remote.Host{}, want: context.DeadlineExceeded},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				cluster := twoMachines()
+				cluster.Machines[0].Host.Password = test.password
+				cluster.Machines[0].Host.Jump = test.jump
+				_, err := open(t, cluster, Options{Connect: connect}).Machine(t.Context(), "node1")
+				if !errors.Is(err, test.want) {
+					t.Errorf("got %v, want %v", err, test.want)
+				}
+			})
+		})
+	}
+}
+
 func TestRun_HonorsDeadlineWhileConnecting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := open(t, twoMachines(), Options{Connect: func(ctx context.Context, _ remote.Host) (Connection, error) {

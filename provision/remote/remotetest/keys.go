@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"golang.org/x/crypto/ssh"
 )
@@ -88,7 +89,11 @@ func (c Config) server() *ssh.ServerConfig {
 		s.KeyboardInteractiveCallback = c.ask
 	default:
 		s.PasswordCallback = func(who ssh.ConnMetadata, password []byte) (*ssh.Permissions, error) {
-			return nil, c.accept(who, string(password) == c.Password)
+			correct := string(password) == c.Password
+			if !correct {
+				time.Sleep(c.RejectionDelay)
+			}
+			return nil, c.accept(who, correct)
 		}
 	}
 	return s

@@ -32,6 +32,8 @@ type Config struct {
 	// public key authentication.
 	Password    string
 	Interactive bool
+	// RejectionDelay is the delay before the "password" method rejects a wrong password.
+	RejectionDelay time.Duration
 	// Env is added to the environment of commands, for example "PATH=..." to select a fake sudo.
 	Env []string
 	// Startup is shell code that runs before each command, like ~/.bashrc.
