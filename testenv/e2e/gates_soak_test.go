@@ -17,7 +17,8 @@ func TestGates_Soak(t *testing.T) {
 		run  func(*testing.T)
 	}{
 		{"owner", c.updateWithForeignOwner}, {"renamed", c.rollWithRenamedReplica}, {"unscanned", c.rollWithoutScan},
-		{"maintenance", c.maintenanceWithDamage}, {"two_replicas", c.repairTwoReplicas}, {"slow_member", c.slowMember},
+		{"maintenance", c.maintenanceWithDamage}, {"damaged_leader", c.maintenanceEndsWithDamagedLeader},
+		{"two_replicas", c.repairTwoReplicas}, {"slow_member", c.slowMember},
 		{"index", c.deletedIndex}, {"roll", c.rollAll},
 	} {
 		optionalStep(t, s.name, func(t *testing.T) {
@@ -77,6 +78,24 @@ func (c *filesCluster) maintenanceWithDamage(t *testing.T) {
 	c.attempt(t, "maintenance", "enable", other, "--yes") // the result depends on which partitions that machine leads
 	c.attempt(t, "maintenance", "disable", other, "--yes")
 	on(t, c.machine(node%3+1), "rm -r "+kafkaData+"/ledger-2")
+	c.followAdvice(t)
+	c.must(t, 0, "maintenance disable --yes "+other)
+}
+
+// During the maintenance, the first broker leads both partitions of a topic. Ending the maintenance would move
+// one of them away, and leave the other unchanged.
+func (c *filesCluster) maintenanceEndsWithDamagedLeader(t *testing.T) {
+	leader := c.machine(1)
+	other := c.machine(3).Name
+	topics := "/opt/weir/kafka/current/bin/kafka-topics.sh --topic pair --bootstrap-server " + c.address(1, 9092)
+	on(t, leader, topics+" --create --replica-assignment 0:2,2:0 --config min.insync.replicas=1")
+	c.must(t, 0, "maintenance enable --yes "+other)
+	on(t, leader, "chown -R root: "+kafkaData+"/pair-?")
+	wantAll(t, c.must(t, 1, "maintenance disable --yes "+other), "no changes were made", kafkaData+"/pair-")
+	c.followAdvice(t)
+	c.must(t, 0, "maintenance disable --yes "+other)
+	wantAll(t, on(t, leader, topics+" --describe"), "Leader: 0", "Leader: 2")
+	on(t, leader, topics+" --delete")
 }
 
 // After the roll, the first check of the retention usually falls into the repair.

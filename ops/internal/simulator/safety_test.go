@@ -5,7 +5,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 
+	"weir/ops/internal/simulator/model"
 	"weir/provision/kafka/procedure/safety"
 )
 
@@ -106,6 +108,36 @@ func TestSafety_EveryPathMeetsEveryHazard(t *testing.T) {
 					mustPlayMaintenance(t, nil, strings.Join([]string{cluster + ":1", p.setup, h.actions, p.command, want}, " "))
 				})
 			}
+		}
+	}
+}
+
+// A broker halts when it loses the leadership of a damaged replica. In these layouts, it is affected in no other way, so
+// no other objection stops the command.
+func TestSafety_EvenLeadershipDoesNotHaltDamagedLeader(t *testing.T) {
+	for name, c := range map[string]struct {
+		assignment     [][]int32
+		setup, command string
+	}{
+		"end of maintenance": {[][]int32{{1, 3}, {3, 1}}, "enable-maintenance", "ops_maintenance_disable_m3_--yes"},
+		"balance":            {[][]int32{{1, 3}, {1, 3}, {2}, {2}}, "", "ops_balance_--yes"},
+	} {
+		for _, mode := range []string{"zookeeper", "plain"} {
+			t.Run(name+"/"+mode, func(t *testing.T) {
+				t.Parallel()
+				s := &session{file: clusters[mode], lastMachine: 4}
+				s.file.heap = "256m"
+				synctest.Test(t, func(*testing.T) { s.world = model.New(1) })
+				mustPlayMaintenance(t, s, "up")
+				s.world.CreateAssigned("orders", c.assignment...)
+				mustPlayMaintenance(t, s, "wait "+c.setup)
+				intact := mustPlayMaintenance(t, s.fork(), c.command+" passes")
+				if got := intact.world.Leaders("orders"); got[1] != 1 || got[3] != 1 {
+					t.Fatalf("got the leaders %v without damage, want one each on brokers 1 and 3", got)
+				}
+
+				mustPlayMaintenance(t, s, "deleted-directory:m1 "+c.command+" fails= prints=is_missing avoids="+changesLeader)
+			})
 		}
 	}
 }

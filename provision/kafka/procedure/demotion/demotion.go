@@ -243,7 +243,11 @@ func (r run) observe(ctx context.Context) (Plan, error) {
 	if len(undecided) == 0 {
 		return plan, nil
 	}
-	d, err := safety.MayChangeLeaders(ctx, r.admin, safety.Election, undecided)
+	intent := safety.Intent{Action: safety.ChangeLeaders, Path: safety.Election, Partitions: undecided}
+	for _, demotion := range plan.demotions {
+		intent.Demoted = append(intent.Demoted, demotion.Broker)
+	}
+	d, err := safety.Cluster{Admin: r.admin}.Decide(ctx, intent)
 	if err != nil {
 		return Plan{}, err
 	}

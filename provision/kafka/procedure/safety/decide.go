@@ -30,10 +30,10 @@ type Objection struct {
 	// File is set for the checks of files, and Partition if the objection concerns only one.
 	File      storage.DamagedFile
 	Partition cluster.Partition
-	// Demoted is true if the partition keeps its leader, and the node moves back in the order of its replicas.
-	Demoted bool
-	Unknown bool
-	Cause   error
+	// Assigned holds the partition's current replicas, if the intent changes leaders.
+	Assigned []int32
+	Unknown  bool
+	Cause    error
 }
 
 // Decision holds the objections to an intent, beginning with the one to resolve first.
@@ -155,9 +155,8 @@ func (f Facts) perPartition(objections []Objection, changed []cluster.Partition)
 			affected = []cluster.Partition{targets[o.File.Log()]}
 		}
 		for _, o.Partition = range affected {
-			p := o.Partition
-			if from, to := slices.Index(current[p.String()].Replicas, o.Node.ID), slices.Index(p.Replicas, o.Node.ID); max(from, to) >= 0 {
-				o.Demoted = from >= 0 && to > from && p.Replicas[0] == p.Leader
+			o.Assigned = current[o.Partition.String()].Replicas
+			if slices.Contains(o.Assigned, o.Node.ID) || slices.Contains(o.Partition.Replicas, o.Node.ID) {
 				all = append(all, o)
 			}
 		}

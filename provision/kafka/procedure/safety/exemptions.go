@@ -34,6 +34,18 @@ func (s situation) movesLeaders() bool {
 	return s.i.Action == ChangeLeaders || slices.ContainsFunc(s.i.Nodes, func(id int32) bool { n, _ := s.f.node(id); return s.f.serves(n) })
 }
 
+// losesLeadership reports whether the change replaces the node as the partition's leader.
+func (s situation) losesLeadership() bool {
+	return s.i.Action == ChangeLeaders && s.Partition.Leader == s.Node.ID && s.Partition.Replicas[0] != s.Node.ID
+}
+
+// movesBack reports whether the partition keeps its leader, and the node moves back in the order of its replicas.
+func (s situation) movesBack() bool {
+	from := slices.Index(s.Assigned, s.Node.ID)
+	to := slices.Index(s.Partition.Replicas, s.Node.ID)
+	return from >= 0 && to > from && s.Partition.Replicas[0] == s.Partition.Leader
+}
+
 func (e Exemption) covers(s situation) bool {
 	return slices.Contains(e.Checks, s.Check) && (e.intent != nil && e.intent(s.i) || e.when != nil && e.when(s))
 }
@@ -93,10 +105,22 @@ func Exemptions() []Exemption {
 		Checks: []Check{Replicas}, Case: "`ops repair` rebuilds replicas.", Reason: "It first recreates the missing directories, so that no broker halts, and elects intact leaders.",
 		when: func(s situation) bool { return s.i.Path == Rebuild && s.File.RenamedTo == "" },
 	}, {
-		Checks: []Check{Replicas, DataFiles}, Case: "Leadership or a replica moves away from the damaged broker.", Reason: "That reduces the risk, although the broker can halt.",
+		Checks: []Check{Replicas, DataFiles}, Case: "A replica moves away from the damaged broker.",
+		Reason: "That replaces the damaged copy, although the broker can halt.",
 		when: func(s situation) bool {
-			p, id := s.Partition, s.Node.ID
-			return s.i.Action == ChangeLeaders && p.Replicas[0] != id && (p.Leader == id || !slices.Contains(p.Replicas, id) || s.Demoted)
+			return s.i.Action == ChangeLeaders && !slices.Contains(s.Partition.Replicas, s.Node.ID)
+		},
+	}, {
+		Checks: []Check{Replicas, DataFiles}, Case: "The damaged broker itself is demoted, as for maintenance.",
+		Reason: "That keeps clients away from it, although it can halt.",
+		when: func(s situation) bool {
+			return slices.Contains(s.i.Demoted, s.Node.ID) && (s.losesLeadership() || s.movesBack())
+		},
+	}, {
+		Checks: []Check{Replicas, DataFiles}, Case: "The damaged broker returns leadership to the preferred leader.",
+		Reason: "It can halt, but Kafka's automatic leader rebalance has the same risk.",
+		when: func(s situation) bool {
+			return s.losesLeadership() && slices.Equal(s.Assigned, s.Partition.Replicas)
 		},
 	}, {
 		Checks: []Check{Scanned}, Case: "A leader changes, and the broker is not the new one.", Reason: "Maintenance must be possible for a machine that has lost SSH.",

@@ -43,9 +43,13 @@ func registered(id int32) edit       { return func(s *situation) { s.f.View.Brok
 func reassigns(replicas ...int32) edit {
 	return func(s *situation) {
 		s.i = Intent{Action: ChangeLeaders, Path: Election}
+		s.Assigned = s.f.View.Partitions[0].Replicas
 		s.Partition.Replicas = replicas
 	}
 }
+
+func assigned(replicas ...int32) edit { return func(s *situation) { s.Assigned = replicas } }
+func demotes(brokers ...int32) edit   { return func(s *situation) { s.i.Demoted = brokers } }
 
 // boundary has a situation that an exemption covers. After each list of further edits, no exemption may cover it.
 type boundary struct {
@@ -120,12 +124,32 @@ var boundaries = map[string]boundary{
 		"ops disk free":         {via(FreeDisk)},
 		"a rebuild's source":    {check(Sources)},
 	}},
-	"Leadership or a replica moves away from the damaged broker.": {[]edit{reassigns(2, 3, 1)}, map[string][]edit{
+	"A replica moves away from the damaged broker.": {[]edit{reassigns(2, 3)}, map[string][]edit{
 		"the broker remains a follower": {onBroker(3)},
 		"the broker becomes the leader": {onBroker(2)},
-		"the broker remains the leader": {reassigns(1, 3, 2)},
+		"only its leadership moves":     {reassigns(2, 3, 1)},
 		"a restart":                     {action(Restart), alsoStops(1)},
 	}},
+	"The damaged broker itself is demoted, as for maintenance.": {
+		[]edit{reassigns(2, 3, 1), demotes(1)}, map[string][]edit{
+			"another broker is demoted":       {demotes(3)},
+			"a maintenance ends":              {demotes()},
+			"the broker remains a follower":   {onBroker(3)},
+			"the broker becomes the leader":   {onBroker(2)},
+			"the broker remains the leader":   {reassigns(1, 3, 2), demotes(1)},
+			"it follows a new leader":         {onBroker(3), demotes(1, 3)},
+			"a follower moves back by chance": {reassigns(1, 3, 2), onBroker(2)},
+			"a restart":                       {action(Restart), alsoStops(1)},
+		},
+	},
+	"The damaged broker returns leadership to the preferred leader.": {
+		[]edit{reassigns(2, 3, 1), assigned(2, 3, 1)}, map[string][]edit{
+			"the preferred leader changes":  {assigned(1, 2, 3)},
+			"the broker remains a follower": {onBroker(3)},
+			"the broker becomes the leader": {onBroker(2)},
+			"a restart":                     {action(Restart), alsoStops(1)},
+		},
+	},
 	"A leader changes, and the broker is not the new one.": {
 		[]edit{reassigns(2, 3, 1), onBroker(3), check(Scanned), unknown(true)}, map[string][]edit{
 			"the new leader": {onBroker(2)},

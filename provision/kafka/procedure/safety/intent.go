@@ -53,6 +53,8 @@ type Intent struct {
 	Ahead bool
 	// Partitions lists the replicas to discard. For ChangeLeaders, each has its new assignment, which begins with the new leader.
 	Partitions []cluster.Partition
+	// Demoted holds the IDs of the brokers that must not lead afterwards, such as those in maintenance.
+	Demoted []int32
 	// Unscanned lists the machines for which the operator accepts a failed inspection.
 	Unscanned []string
 }
