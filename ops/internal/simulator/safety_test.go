@@ -112,8 +112,8 @@ func TestSafety_EveryPathMeetsEveryHazard(t *testing.T) {
 	}
 }
 
-// A broker halts when it loses the leadership of a damaged replica. In these layouts, it is affected in no other way, so
-// no other objection stops the command.
+// A broker halts when it loses the leadership of a damaged replica. In these layouts, it is affected in no other way,
+// so no other objection stops the command.
 func TestSafety_EvenLeadershipDoesNotHaltDamagedLeader(t *testing.T) {
 	for name, c := range map[string]struct {
 		assignment     [][]int32
