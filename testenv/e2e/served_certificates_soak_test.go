@@ -12,7 +12,6 @@ import (
 	"encoding/pem"
 	"fmt"
 	"net"
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -127,7 +126,9 @@ func TestServedCertificates_OwnKeyStoreAndOAuth_Soak(t *testing.T) {
 		dir := t.TempDir()
 		t.Setenv("WEIR_OAUTH_CLIENT_SECRET", provider.Client.Secret)
 		o.want(t, 0, "user", "credentials", "etl", "--client-id", "etl", "--listener", "EXTERNAL", "--dir", dir)
-		runOnHost(t, `PYTHONPATH=$2 python3 -B "$1/example.py"`, dir, filepath.Join(repositoryOf(t), "bin", "python"))
+		// bin/python is built for the Python of the machine image, which can differ from the host's.
+		runOnHost(t, `python3 -m pip install --quiet --no-compile --target "$1/python" confluent-kafka==2.16.2`, dir)
+		runOnHost(t, `PYTHONPATH=$1/python python3 -B "$1/example.py"`, dir)
 		runOnHost(t, `java `+quickJVM+` -cp "$2/libs/*" "$1/Example.java"`, dir, kafkatest.Software(t, "4.4.0"))
 	})
 	t.Run("reload", func(t *testing.T) {
