@@ -44,7 +44,7 @@ slowest = echo "slowest tests:" && cat $(1:%=bin/times/%.json) | $(GOTESTSUM) to
 delete = $(if $(DELETE_DATA),$(if $(filter $(STACK),$(DELETE_DATA)),--yes-delete-data,\
   $(error DELETE_DATA is "$(DELETE_DATA)"; to delete the data of stack $(STACK), set DELETE_DATA=$(STACK))))
 
-.PHONY: help build programs jobs prepare build-prefetch prefetch spark generate up env down test unit check style shellcheck race stress simulate apidiff actionlint vulncheck install sdks package samples bench clean
+.PHONY: help build programs jobs prepare build-prefetch prefetch spark generate up env down test unit check style shellcheck race stress simulate examples actionlint vulncheck install sdks package samples bench clean
 
 help: ## list the targets
 	@sed -n 's/^\([a-z0-9]*\):.*## /\1\t/p' $(MAKEFILE_LIST) | expand -t 10
@@ -157,11 +157,8 @@ stress: SETUP := --tests
 stress: setup ## repeat the unit tests that use goroutines or timers while four busy processes compete for the CPUs (COUNT=100; PACKAGES=./jobs/... selects packages)
 	@COUNT=$(COUNT) .ci/tools/stress.sh $(PACKAGES)
 
-# The latest release, and the packages that must stay source compatible with it. Programs import the EXPOSED packages
-# of provision to name the types in the public signatures, so those packages keep their paths and those types.
-RELEASED := ed8e3c83a1242b21617335ffc0d44a8a39fe6e80
-PUBLIC   := infra/weir infra/stack ops/testcluster testenv jobs/behavior jobs/popularity/snapshot
-EXPOSED  := hdfs inventory kafka kafka/access kafka/cluster monitoring preflight problem release remote spark zookeeper
+# The latest release. The programs in its manual must keep working.
+RELEASED := 5c144a6cc66b4f6e5333ab058d7745d904d21137
 
 # The defaults are a sample that takes a few minutes on two cores. SAMPLE=1 runs every interruption.
 SAMPLE ?= 100
@@ -183,9 +180,8 @@ simulator-tests:
 long-tests:
 	go test $(QUICK) -timeout 20m -run '$(IN_SIMULATE)' $(LONG_PACKAGES)
 
-apidiff: ## check that the public packages are compatible with the latest release; needs the full Git history
-	go build -C .ci/tools/lint -o ../../../bin/apidiff ./apidiff
-	bin/apidiff -pinned '$(EXPOSED:%=weir/provision/%)' $(RELEASED) $(PUBLIC:%=weir/%)
+examples: ## compile the Go examples of the latest release's manual against this tree; needs the full Git history
+	@.ci/tools/examples.sh $(RELEASED)
 
 actionlint: ## check the GitHub workflows
 	go run -modfile=.ci/tools/actionlint/go.mod github.com/rhysd/actionlint/cmd/actionlint
@@ -240,7 +236,7 @@ samples: fixtures ## rewrite the output samples and pictures of the README and t
 	go test $(QUICK) -tags soak -count 1 -v -timeout 20m -run 'RealCluster|NewClone' ./testenv/samples -update
 
 clean: ## remove build output, but keep stacks and their state
-	rm -rf bin/ops bin/pulumi-resource-weir bin/infra bin/jobs bin/bench bin/days bin/imports bin/style bin/apidiff bin/prefetch bin/sdkgen bin/e2e.test bin/times coverage.out
+	rm -rf bin/ops bin/pulumi-resource-weir bin/infra bin/jobs bin/bench bin/days bin/imports bin/style bin/prefetch bin/sdkgen bin/e2e.test bin/times coverage.out
 
 .PHONY: setup
 setup:

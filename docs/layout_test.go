@@ -7,7 +7,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -79,20 +78,6 @@ func TestContributing_PathsExist(t *testing.T) {
 	for _, p := range paths {
 		if _, err := os.Stat("../" + p); err != nil {
 			t.Errorf("CONTRIBUTING.md mentions %s: %v", p, err)
-		}
-	}
-}
-
-func TestContributing_NamesTheStablePackages(t *testing.T) {
-	_, section, _ := strings.Cut(read(t, "../CONTRIBUTING.md"), "\n### Packages\n")
-	section, _, _ = strings.Cut(section, "\n#")
-	lists := regexp.MustCompile(`(?m)^(?:PUBLIC|EXPOSED) +:= (.*)$`).FindAllStringSubmatch(read(t, "../Makefile"), -1)
-	if len(lists) != 2 {
-		t.Fatalf("got %q, want the Makefile's lists PUBLIC and EXPOSED", lists)
-	}
-	for _, name := range strings.Fields(lists[0][1] + " " + lists[1][1]) {
-		if !strings.Contains(section, "`"+name+"`") {
-			t.Errorf("make apidiff checks %s, which the section Packages does not name", name)
 		}
 	}
 }

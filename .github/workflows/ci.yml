@@ -26,11 +26,11 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [check, test, race, simulate, apidiff, actionlint]
+        target: [check, test, race, simulate, examples, actionlint]
     steps:
       - uses: actions/checkout@v6
         with:
-          fetch-depth: 0 # check and apidiff compare with earlier commits
+          fetch-depth: 0 # check and examples compare with earlier commits
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
