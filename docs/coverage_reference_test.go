@@ -54,6 +54,10 @@ var coverage = []struct{ feature, tests string }{
 	},
 	{"SSH rate limits and `MaxSessions 2`", "SSH_CommandsStayBelowRateLimit, SSH_CommandsWorkWithTwoSessions"},
 	{"Preflight, SSH methods and offline installation", "Preflight_ReportsMachineAndCheck, SSH_MachineIsReachedByEveryMethod, Install_OfflineWithNetworkRefused, Offline_BehindJumpHost"},
+	{
+		"Guards with every optional key omitted",
+		"TestDefaults_StackFile_Soak, TestDefaults_Cluster_Soak, TestDefaults_UpgradeFromRelease_Soak",
+	},
 	{"Adding, replacing and removing machines", "TestInterruptions/replacement, TestReplaceMachine_UnderLoad_Soak, TestUp_RebalancesWhenScaling_Soak"},
 	{"Rebalancing and reassignment", "TestInterruptions/rebalance, TestSoakReassignment, TestTraffic_BalancesSkewedLoad_Soak"},
 	{"Maintenance", "TestMaintenance_Scenarios, TestMaintenance_Soak"},

@@ -54,12 +54,8 @@ func TestDocs_ExampleStacksHaveInitsSafeguards(t *testing.T) {
 	for source, texts := range examples {
 		for _, text := range texts {
 			disposable := strings.Contains(text, "container: true")
-			for key, wanted := range map[string]bool{
-				"verify: true": true, "requireConfirmation: true": !disposable, "diskReserve: ": !disposable && !strings.Contains(text, "plain: true"),
-			} {
-				if wanted && !strings.Contains(text, key) {
-					t.Errorf("%s: got a stack file without %q, want the keys that ops init writes", source, key)
-				}
+			if !disposable && !strings.Contains(text, "plain: true") && !strings.Contains(text, "diskReserve: ") {
+				t.Errorf("%s: got a stack file without diskReserve, want the keys that ops init writes", source)
 			}
 		}
 	}

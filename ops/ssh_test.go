@@ -78,7 +78,8 @@ func (b *lockedBuilder) Write(p []byte) (int, error) {
 }
 
 func stackWith(machines, ssh string) string {
-	const file = "config:\n  weir:cluster:\n    machines: [%s]\n    ssh: {%s}\n    kafka: {mode: kraft, version: 4.4.0}\n"
+	const file = "config:\n  weir:cluster:\n    machines: [%s]\n    ssh: {%s}\n" +
+		"    kafka: {mode: kraft, version: 4.4.0, allowAnonymous: true}\n"
 	return fmt.Sprintf(file, machines, ssh)
 }
 

@@ -9,10 +9,6 @@ config:
       user: fams
       privateKeyFile: ~/.ssh/id_ed25519
       knownHosts: ~/.ssh/known_hosts
-    # Scripts must pass --yes to change the cluster, and --yes-delete-data to expire records.
-    requireConfirmation: true
-    # pulumi up ends each change with the checks of ops verify.
-    verify: true
     hideInventory: true
     # An exact reproduction of the article's cluster, with the same software, user, paths and
     # properties files. See docs/demo.md for the drawbacks.

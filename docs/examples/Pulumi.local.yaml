@@ -5,8 +5,6 @@ config:
       - {name: weir-1, address: 172.30.77.11, container: true}
       - {name: weir-2, address: 172.30.77.12, container: true}
       - {name: weir-3, address: 172.30.77.13, container: true}
-    # pulumi up ends each change with the checks of ops verify.
-    verify: true
     hideInventory: true
     # Tuned for low memory use and fast startup. Remove jvmOptions before benchmarking.
     zookeeper: {heap: 256m, jvmOptions: "-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:SharedArchiveFile=/var/cache/weir/kafka-3.9.2.jsa"}

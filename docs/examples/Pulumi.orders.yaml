@@ -6,8 +6,6 @@ config:
       - {name: orders-2, address: 192.168.1.2, rack: hall-b}
       - {name: orders-3, address: 192.168.1.3, rack: hall-c}
     ssh: {user: admin, privateKeyFile: ~/.ssh/id_ed25519, knownHosts: ~/.ssh/known_hosts}
-    requireConfirmation: true
-    verify: true
     hideInventory: true
     kafka:
       mode: kraft

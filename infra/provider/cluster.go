@@ -37,10 +37,15 @@ func (e *Env) construct(ctx context.Context, req p.ConstructRequest) (p.Construc
 	slices.Sort(req.Dependencies)
 	req.Dependencies, req.Inputs = slices.Compact(req.Dependencies), property.Map{}
 	return p.ProgramConstruct(ctx, req, func(ctx *pulumi.Context, _, name string, _ pulumiprovider.ConstructInputs, opts pulumi.ResourceOption) (*pulumiprovider.ConstructResult, error) {
-		render := func(text string) string { return recorder.Render(request, text) }
-		useSSHConfig := func(file string) error { return e.sshConfig.use(request, file) }
+		env := clusterresource.Env{
+			Root:         e.Project,
+			Owners:       &e.update.Clusters,
+			Render:       func(text string) string { return recorder.Render(request, text) },
+			UseSSHConfig: func(file string) error { return e.sshConfig.use(request, file) },
+			Repair:       e.Repair != nil,
+		}
 		opts = pulumi.Composite(opts, aliases, e.update.ObserveChildren(req.Urn))
-		c, err := clusterresource.New(ctx, e.Project, name, inputs, &e.update.Clusters, render, useSSHConfig, opts)
+		c, err := clusterresource.New(ctx, env, name, inputs, opts)
 		if err != nil {
 			return nil, adapter.Rendered(request, adapter.Formatted(err), nil)
 		}

@@ -34,7 +34,8 @@ func addCluster(t *testing.T, pkg *pschema.PackageSpec) {
 			"`, `password.USER` and `kafka.SETTING`. A key that is not listed here is looked up in the stack's config, under `weir:KEY`.",
 	}
 	pkg.Types[shared.ClusterType+"Machine"].Properties[clusterresource.InstanceIDKey] = pschema.PropertySpec{TypeSpec: stringType, Description: "The ID of the " +
-		"virtual machine. A new ID means that the machine was replaced. If omitted, only a new address does, and a replacement that keeps its address is not detected."}
+		"virtual machine, or any constant for a physical one. A new ID means that the machine was replaced. " +
+		"Only a container can omit it."}
 	pkg.Types[shared.ClusterType+"SSH"].Properties[clusterresource.TrustKey] = pschema.PropertySpec{TypeSpec: booleanType, Description: "Pins the host key that " +
 		"a new machine presents on the first connection, if no key is known for it. The fingerprint is printed as a warning. All later connections verify it."}
 	pkg.Resources[shared.ClusterType] = pschema.ResourceSpec{

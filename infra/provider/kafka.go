@@ -170,7 +170,8 @@ type KafkaArgs struct {
 	// Whether a change that restarts brokers produces numbered canary records to a dedicated topic and counts
 	// them at the end. Defaults to true.
 	Receipt *bool `pulumi:"receipt,optional"`
-	// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic.
+	// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS
+	// lists the topic. Defaults to true.
 	RequireConfirmation *bool `pulumi:"requireConfirmation,optional"`
 	// The min.insync.replicas that each topic will have. Before the first restart, a higher topic-level value is lowered to it, so
 	// that the topic stays writable. Changing it causes no update.
@@ -364,7 +365,9 @@ func (e *Env) guardBrokers(ctx context.Context, k *KafkaArgs, previous []*KafkaA
 	change.Planned, change.Repair = &e.update.Retention, e.Repair != nil
 	change.TopicMinISR = maps.Clone(k.TopicMinInsyncReplicas)
 	maps.DeleteFunc(change.TopicMinISR, func(name string, _ int) bool { return e.Repair.keepsTopic(name) })
-	change.RequireConfirmation = slices.ContainsFunc(append([]*KafkaArgs{k}, previous...), func(a *KafkaArgs) bool { return value(a.RequireConfirmation) })
+	change.RequireConfirmation = slices.ContainsFunc(append([]*KafkaArgs{k}, previous...), func(a *KafkaArgs) bool {
+		return valueOr(a.RequireConfirmation, true)
+	})
 	g, err := change.Guard(ctx)
 	if g.Startup != nil {
 		return lifecycle.Guarded{Prerequisite: g.Startup}, err

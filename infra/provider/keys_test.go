@@ -42,7 +42,7 @@ var carriedSections = map[string][]string{
 // notInputs lists the keys of those sections that are not passed to their resources.
 var notInputs = []string{
 	"SSH.port", "SSH.config", // the parser applies them to the machines
-	"OS.skipChecks", "Topic.needsAllReplicas", // only the checks use them
+	"OS.skipChecks", "Topic.needsAllReplicas", "Kafka.allowAnonymous", // only the checks use them
 }
 
 // notInSpecs lists the keys that the provider reads directly from the inputs, where the compiler checks their names.

@@ -4,22 +4,21 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"strings"
 
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi-go-provider/infer"
+	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
 	"weir/infra/provider/internal/adapter"
 	"weir/infra/provider/internal/lifecycle"
 	"weir/infra/provider/internal/recorder"
 	"weir/infra/provider/internal/update"
-	"weir/provision/message/hint"
 	"weir/provision/preflight"
 	"weir/provision/remote"
 )
 
 // Preflight is the phase of an update that checks the machines before any of them is changed. It runs when they or their
-// requirements change.
+// requirements change, and until it has reached all of them. A failed check fails the update.
 type Preflight struct{ env *Env }
 
 func (r Preflight) descriptor() descriptor {
@@ -29,6 +28,9 @@ func (r Preflight) descriptor() descriptor {
 func (r Preflight) diff(ctx context.Context, req p.DiffRequest, compare update.Diff) (p.DiffResponse, error) {
 	if r.env.Driver == Ops {
 		return p.DiffResponse{}, nil
+	}
+	if req.State.Get("incomplete").Equals(property.New(true)) {
+		return p.DiffResponse{HasChanges: true}, nil
 	}
 	return compare(ctx, req)
 }
@@ -41,7 +43,7 @@ type PreflightArgs struct {
 	Hosts []PreflightHost `pulumi:"hosts"`
 	// The names of the checks to skip.
 	Skip []string `pulumi:"skip,optional"`
-	// Whether a failed check fails the update, instead of causing a warning.
+	// Always true. In a state without it, a failed check may only have caused a warning, so the checks run again.
 	Strict *bool `pulumi:"strict,optional"`
 }
 
@@ -56,28 +58,36 @@ type PreflightHost struct {
 }
 
 // PreflightState holds the machines that were last checked.
-type PreflightState struct{ PreflightArgs }
+type PreflightState struct {
+	PreflightArgs
+	// Whether a machine was unreachable, so that the next update must repeat the checks.
+	Incomplete *bool `pulumi:"incomplete,optional"`
+}
 
 var _ infer.CustomUpdate[PreflightArgs, PreflightState] = Preflight{}
 
 // Create runs the checks. They only read, so a preview runs them too, unless a machine does not exist yet.
 func (r Preflight) Create(ctx context.Context, req infer.CreateRequest[PreflightArgs]) (infer.CreateResponse[PreflightState], error) {
-	return infer.CreateResponse[PreflightState]{ID: req.Name, Output: PreflightState{req.Inputs}}, r.run(ctx, req.Inputs)
+	state, err := r.run(ctx, req.Inputs)
+	return infer.CreateResponse[PreflightState]{ID: req.Name, Output: state}, err
 }
 
 // Update is like Create.
 func (r Preflight) Update(ctx context.Context, req infer.UpdateRequest[PreflightArgs, PreflightState]) (infer.UpdateResponse[PreflightState], error) {
-	return infer.UpdateResponse[PreflightState]{Output: PreflightState{req.Inputs}}, r.run(ctx, req.Inputs)
+	state, err := r.run(ctx, req.Inputs)
+	return infer.UpdateResponse[PreflightState]{Output: state}, err
 }
 
-func (r Preflight) run(ctx context.Context, a PreflightArgs) error {
+func (r Preflight) run(ctx context.Context, a PreflightArgs) (PreflightState, error) {
+	state := PreflightState{PreflightArgs: a}
 	if r.env.Driver == Ops || len(a.Hosts) == 0 || len(adapter.UnknownInputs(ctx)) > 0 {
-		return nil
+		return state, nil
 	}
 	subjects := make([]preflight.Subject, len(a.Hosts))
 	for i, h := range a.Hosts {
 		if json.Unmarshal([]byte(h.Requirements), &subjects[i]) != nil || len(subjects[i].States) == 0 {
-			return fmt.Errorf("hosts[%d].requirements: invalid value; the program and the provider must have the same version of weir", i)
+			return state, fmt.Errorf("hosts[%d].requirements: invalid value; "+
+				"the program and the provider must have the same version of weir", i)
 		}
 		subjects[i].Host = h.Connection.Host(h.Machine)
 		recorder.From(ctx).RedactHost(subjects[i].Host)
@@ -85,7 +95,7 @@ func (r Preflight) run(ctx context.Context, a PreflightArgs) error {
 	connect := func(h remote.Host) remote.Runner { return r.env.Fleet.Pool.On(h) }
 	report := preflight.Run(ctx, connect, a.Cluster, subjects, preflight.Options{Skip: a.Skip, Direct: r.env.Direct})
 	if ctx.Err() != nil {
-		return ctx.Err()
+		return state, ctx.Err()
 	}
 	shown := map[string]bool{}
 	for _, f := range report.Findings(preflight.Advise) {
@@ -94,14 +104,11 @@ func (r Preflight) run(ctx context.Context, a PreflightArgs) error {
 			p.GetLogger(ctx).Info(recorder.Render(ctx, fmt.Sprintf("recommendation for %s: %s; %s", f.Machine, f.Found, f.Next)))
 		}
 	}
-	if report.OnlyUnreachable() { // the resources defer their changes, or report the machine
-		return nil
+	if !report.OnlyUnreachable() {
+		return state, fmt.Errorf("the preflight checks failed:\n%w", report.Err())
 	}
-	err := fmt.Errorf("the preflight checks failed:\n%w", report.Err())
-	if value(a.Strict) {
-		return err
+	if !report.Fit { // the resources defer their changes, or report the machine
+		state.Incomplete = new(true)
 	}
-	text := strings.ReplaceAll(hint.Message(err), "no changes were made: ", "")
-	recorder.Warn(ctx, text+"\n"+hint.Line("the update continues; to make it stop here, set verify: true in the stack file"))
-	return nil
+	return state, nil
 }

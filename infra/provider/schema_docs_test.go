@@ -26,7 +26,8 @@ func addConfig(pkg *pschema.PackageSpec, config *commented) {
 
 // forPrograms rewords the comments that the schema shares with the stack file's reference.
 var forPrograms = strings.NewReplacer(
-	"require `--yes-delete-data`, and makes `ops up` require `--yes` without a terminal", "fail unless `WEIR_EXPIRE_RECORDS` lists the topic",
+	"require `--yes-delete-data`.", "fail unless `WEIR_EXPIRE_RECORDS` lists the topic.",
+	" Without a terminal, `ops up` then also requires `--yes`, unless all machines are containers.", "",
 	" `ops init` and `ops adopt` set it.", "",
 	" In a stack file, an entry of the form `{file: PATH, prefixes: [PREFIX]}` confines the file to names with those prefixes.", "",
 	"with `ops secret set connect.ordersDb`", "as `connect.ordersDb` in the cluster's `secrets`",

@@ -107,7 +107,8 @@ type TopicArgs struct {
 	Config map[string]string `pulumi:"config,optional"`
 	// Whether deleting the resource also deletes the topic and its messages.
 	DeleteData *bool `pulumi:"deleteData,optional"`
-	// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic.
+	// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS
+	// lists the topic. Defaults to true.
 	RequireConfirmation *bool `pulumi:"requireConfirmation,optional"`
 	// Computed: normally empty. If a refresh cannot reach any broker, it stores the reason here.
 	Unreachable *string `pulumi:"unreachable,optional"`
@@ -252,7 +253,9 @@ func (t Topic) Update(ctx context.Context, req infer.UpdateRequest[TopicArgs, To
 	}
 	declared := t.declared(ctx, req.Inputs)
 	declared.Applied = new(cmp.Or(req.State.Applied, req.State.shape()).topic(req.Inputs.Name))
-	declared.RequireConfirmation = declared.RequireConfirmation || value(req.State.RequireConfirmation) // one edit cannot also lift the protection
+	if valueOr(req.State.RequireConfirmation, true) { // one edit cannot also lift the protection
+		declared.RequireConfirmation = true
+	}
 	declared.Adopted = was.Adopted
 	res.Output.track(ctx, &declared, func(current cluster.ExistingTopic) ownership { return was.observe(ctx, current) })
 	edited := req.State.factorEdited(req.Inputs)
@@ -276,9 +279,10 @@ func (t Topic) Update(ctx context.Context, req infer.UpdateRequest[TopicArgs, To
 // declared converts the inputs. Only ops reassigns a topic without an edit, because its plan shows that step.
 func (t Topic) declared(ctx context.Context, a TopicArgs) topics.Topic {
 	return topics.Topic{
-		Topic: a.topic(), KeepsFactor: value(a.KeepReplicationFactor), RequireConfirmation: value(a.RequireConfirmation), ExpireRecords: t.env.ExpireRecords,
-		Reassigns: t.env.Driver == Ops && t.mayReassign(a),
-		Report:    recorder.StepReporter(ctx), Warn: func(text string) { recorder.Warn(ctx, text) },
+		Topic: a.topic(), KeepsFactor: value(a.KeepReplicationFactor), ExpireRecords: t.env.ExpireRecords,
+		RequireConfirmation: valueOr(a.RequireConfirmation, true),
+		Reassigns:           t.env.Driver == Ops && t.mayReassign(a),
+		Report:              recorder.StepReporter(ctx), Warn: func(text string) { recorder.Warn(ctx, text) },
 	}
 }
 

@@ -121,6 +121,7 @@ func runTopicStep(t *testing.T, b *kafkatest.TopicBroker, state property.Map, st
 		"name": text("t"), "partitions": property.New(1.0), "replicationFactor": property.New(1.0), "deleteData": property.New(!strings.HasPrefix(step, "keep")),
 		"brokers": list(property.New(object{"machine": text("m1"), "address": text(b.Address), "connection": connectionAt("127.0.0.1")})),
 	})
+	inputs = inputs.Set("requireConfirmation", property.New(false)) // only an adoption protects the records
 	store := func(outputs property.Map, err error) { state, failed = outputs, errors.Join(failed, err) }
 	preview := strings.Contains(step, "preview")
 	for request := range strings.SplitSeq(step, "+") {

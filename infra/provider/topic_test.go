@@ -224,6 +224,7 @@ func TestTopic_ChecksExpiryInTheCluster(t *testing.T) {
 		"brokers": list(property.New(object{"machine": text("m1"), "address": text(b.Address), "connection": connectionAt("127.0.0.1")})),
 	})
 	edited := bare.Set("config", property.New(object{"retention.ms": text("1000")}))
+	unprotected := func(m property.Map) property.Map { return m.Set("requireConfirmation", property.New(false)) }
 	for name, c := range map[string]struct {
 		state, inputs    property.Map
 		consent          expiry.Consent
@@ -234,8 +235,10 @@ func TestTopic_ChecksExpiryInTheCluster(t *testing.T) {
 		"consent":                        {inputs: bare, consent: expiry.Consent{"t"}},
 		"consent for another topic":      {inputs: bare, consent: expiry.Consent{"u"}, refused: true},
 		"drift":                          {state: edited, inputs: edited, refused: true},
-		"edit":                           {state: bare, inputs: edited},
-		"edit that lifts the protection": {state: bare.Set("requireConfirmation", property.New(true)), inputs: edited, refused: true},
+		"edit":                           {state: bare, inputs: edited, refused: true},
+		"edit with consent":              {state: bare, inputs: edited, consent: expiry.Consent{"t"}},
+		"edit without the protection":    {state: unprotected(bare), inputs: unprotected(edited)},
+		"edit that lifts the protection": {state: bare, inputs: unprotected(edited), refused: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			env := &Env{Fleet: &fleet.Fleet{Pool: remote.NewPool()}, Options: Options{Consent: consent.Consent{ExpireRecords: c.consent}}}

@@ -88,7 +88,8 @@ func construct(t *testing.T, inputs string, config map[string]string) (*clusterR
 		}
 		inputs := resource.FromResourcePropertyValue(values).AsMap()
 		after := pulumi.DependsOn([]pulumi.Resource{vm})
-		c, err := clusterresource.New(ctx, "/project", "events", inputs, &owners, strings.Clone, nil, after)
+		env := clusterresource.Env{Root: "/project", Owners: &owners, Render: strings.Clone}
+		c, err := clusterresource.New(ctx, env, "events", inputs, after)
 		if err != nil {
 			return err
 		}
@@ -110,11 +111,21 @@ func TestCluster_DeclaresSameResourcesAsStackFile(t *testing.T) {
 				t.Fatal(err)
 			}
 			settings["name"] = "same"
+			if kafka, ok := settings["kafka"].(map[string]any); ok {
+				kafka["allowAnonymous"] = true
+			}
 			named, err := json.Marshal(settings)
 			if err != nil {
 				t.Fatal(err)
 			}
-			r, err := construct(t, string(named), nil)
+			for _, m := range settings["machines"].([]any) {
+				m.(map[string]any)["instanceId"] = "physical"
+			}
+			inputs, err := json.Marshal(settings)
+			if err != nil {
+				t.Fatal(err)
+			}
+			r, err := construct(t, string(inputs), nil)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -162,7 +173,7 @@ func TestCluster_PreviewsUnknownValues(t *testing.T) {
 machines:
   - {name: a, address: UNKNOWN, sshAddress: UNKNOWN, instanceId: UNKNOWN, hostKey: UNKNOWN, rack: UNKNOWN}
   - {name: b, address: UNKNOWN, instanceId: 42, rack: UNKNOWN}
-  - {name: c, address: 10.0.0.3, rack: north}
+  - {name: c, address: 10.0.0.3, instanceId: physical, rack: north}
 ssh: {user: UNKNOWN, trustOnFirstUse: true, jump: {address: UNKNOWN, hostKey: UNKNOWN, privateKeyFile: UNKNOWN}}
 secrets: {sshPrivateKey: UNKNOWN, password.shop: UNKNOWN}
 kafka:
@@ -199,9 +210,9 @@ users: {shop: {write: [orders]}}`, nil)
 
 func TestCluster_PreviewsMirrorOfUnknownCluster(t *testing.T) {
 	r, err := construct(t, `
-machines: [{name: a, address: UNKNOWN}]
+machines: [{name: a, address: UNKNOWN, instanceId: UNKNOWN}]
 ssh: {agent: true, trustOnFirstUse: true}
-kafka: {version: 4.4.0, mode: kraft}
+kafka: {version: 4.4.0, mode: kraft, allowAnonymous: true}
 secrets: {connect.oldMirror: UNKNOWN}
 connect:
   mirrors:
@@ -217,7 +228,8 @@ connect:
 }
 
 func TestCluster_KeepsSecretsSecret(t *testing.T) {
-	r, err := construct(t, `{machines: [{name: a, address: 10.0.0.1}], ssh: {trustOnFirstUse: true}, secrets: {sshPrivateKey: SECRET key}}`,
+	r, err := construct(t, `{machines: [{name: a, address: 10.0.0.1, instanceId: a}],
+ssh: {trustOnFirstUse: true}, secrets: {sshPrivateKey: SECRET key}}`,
 		map[string]string{"weir:sshPrivateKey": "the stack's key", "weir:sudoPassword": "the stack's password"})
 	if err != nil {
 		t.Fatal(err)
@@ -235,11 +247,14 @@ func TestCluster_KeepsSecretsSecret(t *testing.T) {
 }
 
 func TestCluster_RejectsInvalidInputs(t *testing.T) {
-	const valid = `machines: [{name: a, address: UNKNOWN}]
+	const valid = `machines: [{name: a, address: UNKNOWN, instanceId: UNKNOWN}]
 ssh: {agent: true, trustOnFirstUse: true}
 `
 	for _, c := range []struct{ name, inputs, want string }{
-		{"no way to verify the host key", `{machines: [{name: a, address: UNKNOWN}], ssh: {agent: true}}`, "machines[0].hostKey: is required to verify the machine's identity; alternatively"},
+		{"no way to verify the host key", `{machines: [{name: a, address: UNKNOWN, instanceId: a}], ssh: {agent: true}}`,
+			"machines[0].hostKey: is required to verify the machine's identity; alternatively"},
+		{"no instance id", strings.Replace(valid, ", instanceId: UNKNOWN", "", 1), "machines[0].instanceId: is required"},
+		{"anonymous clients", valid + `kafka: {mode: kraft, version: 4.4.0}`, "add allowAnonymous: true under kafka"},
 		{"unknown list", `{machines: UNKNOWN}`, "machines: must be known during the preview"},
 		{"unknown name", `{machines: [{name: UNKNOWN, address: UNKNOWN}]}`, "machines[0].name: must be known during the preview"},
 		{"unknown number", valid + `zookeeper: {clientPort: UNKNOWN}`, "zookeeper.clientPort: must be known during the preview"},

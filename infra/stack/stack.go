@@ -163,6 +163,12 @@ func (c Config) Releases() ([]release.Lock, error) { return catalog.Releases(con
 // Warnings returns the settings that are valid but probably a mistake. They do not block a run.
 func (c Config) Warnings() problem.List { return catalog.Warnings(config.Config(c)) }
 
+// Unsafe returns the problems that stop a user from applying the config.
+func (c Config) Unsafe() problem.List { return catalog.Unsafe(config.Config(c)) }
+
+// RequiresConfirmation returns the effective value of requireConfirmation.
+func (c Config) RequiresConfirmation() bool { return config.Config(c).RequiresConfirmation() }
+
 // Inventory returns the description of the cluster that operational tools use. It contains plaintext secrets
 // and must not be logged. root is the project directory.
 func (c Config) Inventory(root string) inventory.Cluster {

@@ -78,7 +78,7 @@ type clusterArgs struct {
 	Name *string `pulumi:"name"`
 	// Holds the operating system settings of every machine.
 	Os *ClusterOS `pulumi:"os"`
-	// Makes every change that [expires records](docs/data.md#changes-that-expire-records) fail unless `WEIR_EXPIRE_RECORDS` lists the topic.
+	// Makes every change that [expires records](docs/data.md#changes-that-expire-records) fail unless `WEIR_EXPIRE_RECORDS` lists the topic. Defaults to `true`.
 	RequireConfirmation *bool `pulumi:"requireConfirmation"`
 	// The cluster's secrets, with the same keys as a stack's secrets, such as `sshPassphrase`, `sshPassword`, `sshPrivateKey`, `sudoPassword`, `password.USER` and `kafka.SETTING`. A key that is not listed here is looked up in the stack's config, under `weir:KEY`.
 	Secrets map[string]string `pulumi:"secrets"`
@@ -92,7 +92,7 @@ type clusterArgs struct {
 	Topics []ClusterTopic `pulumi:"topics"`
 	// Maps each username to its permissions in a secured cluster. weir generates a password for each user unless the secret `password.NAME` is set.
 	Users map[string]ClusterUser `pulumi:"users"`
-	// Makes `pulumi up` stop at a failed preflight check, and end every change with the checks of `ops verify`. It then fails if they fail or a change was deferred. See [Verify an update](docs/pulumi.md#verify-an-update).
+	// Makes `pulumi up` end every change with the checks of `ops verify`. It then fails if they fail or a change was deferred. See [Verify an update](docs/pulumi.md#verify-an-update). Defaults to `true`.
 	Verify *bool `pulumi:"verify"`
 	// Configures the ZooKeeper ensemble. If omitted, the cluster has no ensemble.
 	Zookeeper *ClusterZooKeeper `pulumi:"zookeeper"`
@@ -126,7 +126,7 @@ type ClusterArgs struct {
 	Name pulumi.StringPtrInput
 	// Holds the operating system settings of every machine.
 	Os ClusterOSPtrInput
-	// Makes every change that [expires records](docs/data.md#changes-that-expire-records) fail unless `WEIR_EXPIRE_RECORDS` lists the topic.
+	// Makes every change that [expires records](docs/data.md#changes-that-expire-records) fail unless `WEIR_EXPIRE_RECORDS` lists the topic. Defaults to `true`.
 	RequireConfirmation pulumi.BoolPtrInput
 	// The cluster's secrets, with the same keys as a stack's secrets, such as `sshPassphrase`, `sshPassword`, `sshPrivateKey`, `sudoPassword`, `password.USER` and `kafka.SETTING`. A key that is not listed here is looked up in the stack's config, under `weir:KEY`.
 	Secrets pulumi.StringMapInput
@@ -140,7 +140,7 @@ type ClusterArgs struct {
 	Topics ClusterTopicArrayInput
 	// Maps each username to its permissions in a secured cluster. weir generates a password for each user unless the secret `password.NAME` is set.
 	Users ClusterUserMapInput
-	// Makes `pulumi up` stop at a failed preflight check, and end every change with the checks of `ops verify`. It then fails if they fail or a change was deferred. See [Verify an update](docs/pulumi.md#verify-an-update).
+	// Makes `pulumi up` end every change with the checks of `ops verify`. It then fails if they fail or a change was deferred. See [Verify an update](docs/pulumi.md#verify-an-update). Defaults to `true`.
 	Verify pulumi.BoolPtrInput
 	// Configures the ZooKeeper ensemble. If omitted, the cluster has no ensemble.
 	Zookeeper ClusterZooKeeperPtrInput

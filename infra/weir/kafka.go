@@ -104,7 +104,7 @@ type Kafka struct {
 	Plugins PluginArrayOutput `pulumi:"plugins"`
 	// The port of the plaintext listener. Defaults to 9092.
 	Port pulumi.IntPtrOutput `pulumi:"port"`
-	// RaiseLevels finalizes upgrades automatically by raising the feature levels to match the installed Kafka version. This happens on the next update after the one that upgrades the software, and cannot be undone.
+	// Finalizes upgrades automatically by raising the feature levels to match the installed Kafka version. This happens on the next update after the one that upgrades the software, and cannot be undone.
 	RaiseLevels pulumi.BoolPtrOutput `pulumi:"raiseLevels"`
 	// How fast a broker may copy the replicas that it has lost: a rate such as 80MiB/s, or auto. Defaults to no limit.
 	RebuildThrottle pulumi.StringPtrOutput `pulumi:"rebuildThrottle"`
@@ -112,7 +112,7 @@ type Kafka struct {
 	Receipt pulumi.BoolPtrOutput `pulumi:"receipt"`
 	// The Kafka release to install, which also includes ZooKeeper.
 	Release ReleasePtrOutput `pulumi:"release"`
-	// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic.
+	// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic. Defaults to true.
 	RequireConfirmation pulumi.BoolPtrOutput `pulumi:"requireConfirmation"`
 	// Computed: the IDs of removed machines. Another machine can reuse one only by naming the old machine in replaces.
 	Retired RetiredArrayOutput `pulumi:"retired"`
@@ -281,7 +281,7 @@ type kafkaArgs struct {
 	Plugins []Plugin `pulumi:"plugins"`
 	// The port of the plaintext listener. Defaults to 9092.
 	Port *int `pulumi:"port"`
-	// RaiseLevels finalizes upgrades automatically by raising the feature levels to match the installed Kafka version. This happens on the next update after the one that upgrades the software, and cannot be undone.
+	// Finalizes upgrades automatically by raising the feature levels to match the installed Kafka version. This happens on the next update after the one that upgrades the software, and cannot be undone.
 	RaiseLevels *bool `pulumi:"raiseLevels"`
 	// How fast a broker may copy the replicas that it has lost: a rate such as 80MiB/s, or auto. Defaults to no limit.
 	RebuildThrottle *string `pulumi:"rebuildThrottle"`
@@ -289,7 +289,7 @@ type kafkaArgs struct {
 	Receipt *bool `pulumi:"receipt"`
 	// The Kafka release to install, which also includes ZooKeeper.
 	Release *Release `pulumi:"release"`
-	// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic.
+	// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic. Defaults to true.
 	RequireConfirmation *bool `pulumi:"requireConfirmation"`
 	// Computed: the IDs of removed machines. Another machine can reuse one only by naming the old machine in replaces.
 	Retired []Retired `pulumi:"retired"`
@@ -395,7 +395,7 @@ type KafkaArgs struct {
 	Plugins PluginArrayInput
 	// The port of the plaintext listener. Defaults to 9092.
 	Port pulumi.IntPtrInput
-	// RaiseLevels finalizes upgrades automatically by raising the feature levels to match the installed Kafka version. This happens on the next update after the one that upgrades the software, and cannot be undone.
+	// Finalizes upgrades automatically by raising the feature levels to match the installed Kafka version. This happens on the next update after the one that upgrades the software, and cannot be undone.
 	RaiseLevels pulumi.BoolPtrInput
 	// How fast a broker may copy the replicas that it has lost: a rate such as 80MiB/s, or auto. Defaults to no limit.
 	RebuildThrottle pulumi.StringPtrInput
@@ -403,7 +403,7 @@ type KafkaArgs struct {
 	Receipt pulumi.BoolPtrInput
 	// The Kafka release to install, which also includes ZooKeeper.
 	Release ReleasePtrInput
-	// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic.
+	// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic. Defaults to true.
 	RequireConfirmation pulumi.BoolPtrInput
 	// Computed: the IDs of removed machines. Another machine can reuse one only by naming the old machine in replaces.
 	Retired RetiredArrayInput
@@ -684,7 +684,7 @@ func (o KafkaOutput) Port() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.IntPtrOutput { return v.Port }).(pulumi.IntPtrOutput)
 }
 
-// RaiseLevels finalizes upgrades automatically by raising the feature levels to match the installed Kafka version. This happens on the next update after the one that upgrades the software, and cannot be undone.
+// Finalizes upgrades automatically by raising the feature levels to match the installed Kafka version. This happens on the next update after the one that upgrades the software, and cannot be undone.
 func (o KafkaOutput) RaiseLevels() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.BoolPtrOutput { return v.RaiseLevels }).(pulumi.BoolPtrOutput)
 }
@@ -704,7 +704,7 @@ func (o KafkaOutput) Release() ReleasePtrOutput {
 	return o.ApplyT(func(v *Kafka) ReleasePtrOutput { return v.Release }).(ReleasePtrOutput)
 }
 
-// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic.
+// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic. Defaults to true.
 func (o KafkaOutput) RequireConfirmation() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.BoolPtrOutput { return v.RequireConfirmation }).(pulumi.BoolPtrOutput)
 }

@@ -12,7 +12,7 @@ import (
 	"weir/infra/weir/internal"
 )
 
-// Preflight is the phase of an update that checks the machines before any of them is changed. It runs when they or their requirements change. Only a Cluster should create this resource.
+// Preflight is the phase of an update that checks the machines before any of them is changed. It runs when they or their requirements change, and until it has reached all of them. A failed check fails the update. Only a Cluster should create this resource.
 type Preflight struct {
 	pulumi.CustomResourceState
 
@@ -20,9 +20,11 @@ type Preflight struct {
 	Cluster pulumi.StringOutput `pulumi:"cluster"`
 	// The machines.
 	Hosts PreflightHostArrayOutput `pulumi:"hosts"`
+	// Whether a machine was unreachable, so that the next update must repeat the checks.
+	Incomplete pulumi.BoolPtrOutput `pulumi:"incomplete"`
 	// The names of the checks to skip.
 	Skip pulumi.StringArrayOutput `pulumi:"skip"`
-	// Whether a failed check fails the update, instead of causing a warning.
+	// Always true. In a state without it, a failed check may only have caused a warning, so the checks run again.
 	Strict pulumi.BoolPtrOutput `pulumi:"strict"`
 }
 
@@ -84,7 +86,7 @@ type preflightArgs struct {
 	Hosts []PreflightHost `pulumi:"hosts"`
 	// The names of the checks to skip.
 	Skip []string `pulumi:"skip"`
-	// Whether a failed check fails the update, instead of causing a warning.
+	// Always true. In a state without it, a failed check may only have caused a warning, so the checks run again.
 	Strict *bool `pulumi:"strict"`
 }
 
@@ -96,7 +98,7 @@ type PreflightArgs struct {
 	Hosts PreflightHostArrayInput
 	// The names of the checks to skip.
 	Skip pulumi.StringArrayInput
-	// Whether a failed check fails the update, instead of causing a warning.
+	// Always true. In a state without it, a failed check may only have caused a warning, so the checks run again.
 	Strict pulumi.BoolPtrInput
 }
 
@@ -147,12 +149,17 @@ func (o PreflightOutput) Hosts() PreflightHostArrayOutput {
 	return o.ApplyT(func(v *Preflight) PreflightHostArrayOutput { return v.Hosts }).(PreflightHostArrayOutput)
 }
 
+// Whether a machine was unreachable, so that the next update must repeat the checks.
+func (o PreflightOutput) Incomplete() pulumi.BoolPtrOutput {
+	return o.ApplyT(func(v *Preflight) pulumi.BoolPtrOutput { return v.Incomplete }).(pulumi.BoolPtrOutput)
+}
+
 // The names of the checks to skip.
 func (o PreflightOutput) Skip() pulumi.StringArrayOutput {
 	return o.ApplyT(func(v *Preflight) pulumi.StringArrayOutput { return v.Skip }).(pulumi.StringArrayOutput)
 }
 
-// Whether a failed check fails the update, instead of causing a warning.
+// Always true. In a state without it, a failed check may only have caused a warning, so the checks run again.
 func (o PreflightOutput) Strict() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *Preflight) pulumi.BoolPtrOutput { return v.Strict }).(pulumi.BoolPtrOutput)
 }

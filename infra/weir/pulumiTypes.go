@@ -2470,6 +2470,8 @@ type ClusterKafka struct {
 	Adopt *bool `pulumi:"adopt"`
 	// A shell command that runs on the workstation once each restarted broker is back. The run stops if it fails.
 	AfterRestart *string `pulumi:"afterRestart"`
+	// Confirms that clients may connect without credentials. Such a cluster needs this key or `plain`, unless all of its machines are containers. See [Security](docs/security.md#anonymous-access).
+	AllowAnonymous *bool `pulumi:"allowAnonymous"`
 	// Controls whether an update reassigns partitions onto new brokers and away from brokers that are being removed: `ask`, which requires a confirmation, `always` or `never`. Defaults to `ask`.
 	Balance *string `pulumi:"balance"`
 	// Makes the reassignments of an update even out traffic too, as `ops balance` does. Otherwise, they spread the leaders by count. See [Rebalance the cluster](docs/topics.md#rebalance-the-cluster).
@@ -2573,6 +2575,8 @@ type ClusterKafkaArgs struct {
 	Adopt pulumi.BoolPtrInput `pulumi:"adopt"`
 	// A shell command that runs on the workstation once each restarted broker is back. The run stops if it fails.
 	AfterRestart pulumi.StringPtrInput `pulumi:"afterRestart"`
+	// Confirms that clients may connect without credentials. Such a cluster needs this key or `plain`, unless all of its machines are containers. See [Security](docs/security.md#anonymous-access).
+	AllowAnonymous pulumi.BoolPtrInput `pulumi:"allowAnonymous"`
 	// Controls whether an update reassigns partitions onto new brokers and away from brokers that are being removed: `ask`, which requires a confirmation, `always` or `never`. Defaults to `ask`.
 	Balance pulumi.StringPtrInput `pulumi:"balance"`
 	// Makes the reassignments of an update even out traffic too, as `ops balance` does. Otherwise, they spread the leaders by count. See [Rebalance the cluster](docs/topics.md#rebalance-the-cluster).
@@ -2745,6 +2749,11 @@ func (o ClusterKafkaOutput) Adopt() pulumi.BoolPtrOutput {
 // A shell command that runs on the workstation once each restarted broker is back. The run stops if it fails.
 func (o ClusterKafkaOutput) AfterRestart() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterKafka) *string { return v.AfterRestart }).(pulumi.StringPtrOutput)
+}
+
+// Confirms that clients may connect without credentials. Such a cluster needs this key or `plain`, unless all of its machines are containers. See [Security](docs/security.md#anonymous-access).
+func (o ClusterKafkaOutput) AllowAnonymous() pulumi.BoolPtrOutput {
+	return o.ApplyT(func(v ClusterKafka) *bool { return v.AllowAnonymous }).(pulumi.BoolPtrOutput)
 }
 
 // Controls whether an update reassigns partitions onto new brokers and away from brokers that are being removed: `ask`, which requires a confirmation, `always` or `never`. Defaults to `ask`.
@@ -2999,6 +3008,16 @@ func (o ClusterKafkaPtrOutput) AfterRestart() pulumi.StringPtrOutput {
 		}
 		return v.AfterRestart
 	}).(pulumi.StringPtrOutput)
+}
+
+// Confirms that clients may connect without credentials. Such a cluster needs this key or `plain`, unless all of its machines are containers. See [Security](docs/security.md#anonymous-access).
+func (o ClusterKafkaPtrOutput) AllowAnonymous() pulumi.BoolPtrOutput {
+	return o.ApplyT(func(v *ClusterKafka) *bool {
+		if v == nil {
+			return nil
+		}
+		return v.AllowAnonymous
+	}).(pulumi.BoolPtrOutput)
 }
 
 // Controls whether an update reassigns partitions onto new brokers and away from brokers that are being removed: `ask`, which requires a confirmation, `always` or `never`. Defaults to `ask`.
@@ -3549,7 +3568,7 @@ type ClusterMachine struct {
 	Container *bool `pulumi:"container"`
 	// Pins the machine's public host keys, in authorized_keys format with one key per line. Unless the machine is a container, it needs either this key or one of `ssh.knownHosts`, `ssh.config` and `ssh.insecureIgnoreHostKey`.
 	HostKey *string `pulumi:"hostKey"`
-	// The ID of the virtual machine. A new ID means that the machine was replaced. If omitted, only a new address does, and a replacement that keeps its address is not detected.
+	// The ID of the virtual machine, or any constant for a physical one. A new ID means that the machine was replaced. Only a container can omit it.
 	InstanceId *string `pulumi:"instanceId"`
 	// Identifies the machine in all messages. It must be a DNS label.
 	Name string `pulumi:"name"`
@@ -3586,7 +3605,7 @@ type ClusterMachineArgs struct {
 	Container pulumi.BoolPtrInput `pulumi:"container"`
 	// Pins the machine's public host keys, in authorized_keys format with one key per line. Unless the machine is a container, it needs either this key or one of `ssh.knownHosts`, `ssh.config` and `ssh.insecureIgnoreHostKey`.
 	HostKey pulumi.StringPtrInput `pulumi:"hostKey"`
-	// The ID of the virtual machine. A new ID means that the machine was replaced. If omitted, only a new address does, and a replacement that keeps its address is not detected.
+	// The ID of the virtual machine, or any constant for a physical one. A new ID means that the machine was replaced. Only a container can omit it.
 	InstanceId pulumi.StringPtrInput `pulumi:"instanceId"`
 	// Identifies the machine in all messages. It must be a DNS label.
 	Name pulumi.StringInput `pulumi:"name"`
@@ -3674,7 +3693,7 @@ func (o ClusterMachineOutput) HostKey() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterMachine) *string { return v.HostKey }).(pulumi.StringPtrOutput)
 }
 
-// The ID of the virtual machine. A new ID means that the machine was replaced. If omitted, only a new address does, and a replacement that keeps its address is not detected.
+// The ID of the virtual machine, or any constant for a physical one. A new ID means that the machine was replaced. Only a container can omit it.
 func (o ClusterMachineOutput) InstanceId() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterMachine) *string { return v.InstanceId }).(pulumi.StringPtrOutput)
 }

@@ -58,7 +58,7 @@ type Topic struct {
 	Reassigning pulumi.BoolPtrOutput `pulumi:"reassigning"`
 	// The replication factor. If brokers are listed, editing it starts a throttled reassignment. `pulumi up` rejects any other difference from the topic's.
 	ReplicationFactor pulumi.IntOutput `pulumi:"replicationFactor"`
-	// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic.
+	// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic. Defaults to true.
 	RequireConfirmation pulumi.BoolPtrOutput `pulumi:"requireConfirmation"`
 	// The ID that Kafka 2.8 and later assign to the topic. A topic with the same name and another ID is adopted.
 	TopicId pulumi.StringPtrOutput `pulumi:"topicId"`
@@ -149,7 +149,7 @@ type topicArgs struct {
 	Partitions int `pulumi:"partitions"`
 	// The replication factor. If brokers are listed, editing it starts a throttled reassignment. `pulumi up` rejects any other difference from the topic's.
 	ReplicationFactor int `pulumi:"replicationFactor"`
-	// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic.
+	// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic. Defaults to true.
 	RequireConfirmation *bool `pulumi:"requireConfirmation"`
 	// Computed: normally empty. If a refresh cannot reach any broker, it stores the reason here.
 	Unreachable *string `pulumi:"unreachable"`
@@ -177,7 +177,7 @@ type TopicArgs struct {
 	Partitions pulumi.IntInput
 	// The replication factor. If brokers are listed, editing it starts a throttled reassignment. `pulumi up` rejects any other difference from the topic's.
 	ReplicationFactor pulumi.IntInput
-	// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic.
+	// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic. Defaults to true.
 	RequireConfirmation pulumi.BoolPtrInput
 	// Computed: normally empty. If a refresh cannot reach any broker, it stores the reason here.
 	Unreachable pulumi.StringPtrInput
@@ -302,7 +302,7 @@ func (o TopicOutput) ReplicationFactor() pulumi.IntOutput {
 	return o.ApplyT(func(v *Topic) pulumi.IntOutput { return v.ReplicationFactor }).(pulumi.IntOutput)
 }
 
-// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic.
+// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic. Defaults to true.
 func (o TopicOutput) RequireConfirmation() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *Topic) pulumi.BoolPtrOutput { return v.RequireConfirmation }).(pulumi.BoolPtrOutput)
 }

@@ -37,8 +37,13 @@ type Cluster struct {
 	Jobs     []Job    `json:"jobs,omitempty"`
 	// Users lists the Kafka users of a secured cluster, including the users of jobs.
 	Users []User `json:"users,omitempty"`
-	// RequireConfirmation is true if every change that expires records needs --yes-delete-data.
-	RequireConfirmation bool `json:"requireConfirmation,omitempty"`
+	// RequireConfirmation is false if an edit may expire records without --yes-delete-data. It defaults to true.
+	RequireConfirmation *bool `json:"requireConfirmation,omitempty"`
+}
+
+// RequiresConfirmation returns the effective value of RequireConfirmation.
+func (c Cluster) RequiresConfirmation() bool {
+	return c.RequireConfirmation == nil || *c.RequireConfirmation
 }
 
 // Backup is a declared backup.

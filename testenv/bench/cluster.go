@@ -49,7 +49,8 @@ func (c cluster) config() string {
 	var b strings.Builder
 	b.WriteString(machinesConfig(c.machines))
 	fmt.Fprintf(&b, "    zookeeper: {heap: %s, jvmOptions: %q}\n", zooKeeperHeap, c.jvmOptions)
-	fmt.Fprintf(&b, "    kafka: {heap: %s, jvmOptions: %q, config: {%s: \"%d\"}}\n", kafkaHeap, c.jvmOptions, retentionKey, c.retention)
+	fmt.Fprintf(&b, "    kafka: {allowAnonymous: true, heap: %s, jvmOptions: %q, config: {%s: \"%d\"}}\n",
+		kafkaHeap, c.jvmOptions, retentionKey, c.retention)
 	t := c.topic()
 	fmt.Fprintf(&b, "    topics:\n      - {name: %s, partitions: %d, replicationFactor: %d}\n", t.Name, t.Partitions, t.ReplicationFactor)
 	return b.String()

@@ -115,7 +115,7 @@ func (p project) untilHealthy(ctx context.Context, flags ...string) (time.Durati
 
 func (r round) repeatUp(ctx context.Context, n repeats) error {
 	for range n.up {
-		output, took, err := r.ops(ctx, "up", "--no-verify")
+		output, took, err := r.ops(ctx, "up", "--yes", "--no-verify")
 		if err != nil {
 			return err
 		}

@@ -58,6 +58,8 @@ func (p project) declareProgram(d declaration) (string, error) {
 	}
 	cluster := file.Config["weir:cluster"]
 	delete(cluster, "containers")
+	cluster["verify"] = false // a day includes faults, and has its own checks
+	cluster["kafka"].(map[string]any)["allowAnonymous"] = true
 	delete(cluster, "machines")
 	cluster["name"] = stack
 	text, err := json.Marshal(map[string]any{"Network": *subnet, "Machines": brokers, "Resource": d.resource, "Cluster": cluster})

@@ -299,7 +299,7 @@ func testAdopt_PreservesDataAndIDs(t *testing.T) {
 	if after := h.identity(t); after != before {
 		t.Errorf("got changed IDs, want the original ones:\n%s", difference(before, after))
 	}
-	r = p.mustOps(t, 0, "up", "--no-verify")
+	r = p.mustOps(t, 0, "up", "--yes", "--no-verify")
 	wantAll(t, r.stdout, "no changes, checked in")
 	wantNoFileWith(t, p.dir, []string{usersPassword})
 	h.wantAdopted(t)

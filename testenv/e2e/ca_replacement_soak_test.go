@@ -135,7 +135,7 @@ func TestSoakCARotation_LostMachinesAreReplaced(t *testing.T) {
 		if err := c.write(c.stack, fmt.Sprintf(losableConfig, machines, quickJVM)); err != nil {
 			t.Fatal(err)
 		}
-		ops(t, "up", "--no-verify")
+		ops(t, "up", "--yes", "--no-verify")
 	}
 	lose := func(t *testing.T, flag string) {
 		t.Helper()

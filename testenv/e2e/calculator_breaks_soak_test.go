@@ -75,7 +75,7 @@ func (b breaks) upgrade(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.usePrograms(t, programsAt(t, ""))
+	b.usePrograms(t, programsAt(t, "ed8e3c83")) // the last release that recorded no breaks
 	b.apply(t, 0, breaksConfig)
 	names, states := []string{"cut", "healed", "reused", "restored", "visits"}, map[string]string{}
 	for _, name := range names {

@@ -21,8 +21,11 @@ func TestComponent_RotatesPassword_Soak(t *testing.T) {
 	m, password := s.machines[0], ""
 	program := func(ctx *pulumi.Context) error {
 		_, err := weir.NewCluster(ctx, "events", &weir.ClusterArgs{
-			Machines: weir.ClusterMachineArray{weir.ClusterMachineArgs{Name: pulumi.String(m.Name), Address: pulumi.String(m.Address), HostKey: pulumi.String(m.HostKey)}},
-			Ssh:      weir.ClusterSSHArgs{PrivateKeyFile: pulumi.String(m.PrivateKeyFile)},
+			Machines: weir.ClusterMachineArray{weir.ClusterMachineArgs{
+				Name: pulumi.String(m.Name), Address: pulumi.String(m.Address), HostKey: pulumi.String(m.HostKey),
+				InstanceId: pulumi.String("physical"),
+			}},
+			Ssh: weir.ClusterSSHArgs{PrivateKeyFile: pulumi.String(m.PrivateKeyFile)},
 			Kafka: weir.ClusterKafkaArgs{
 				Version: pulumi.String("4.4.0"), Mode: pulumi.String("kraft"), Heap: pulumi.String("320m"), JvmOptions: pulumi.String(componentJVM),
 				Config: pulumi.ToStringMap(componentConfig), Tls: weir.ClusterTLSArgs{}, Security: weir.ClusterSecurityArgs{},
@@ -54,7 +57,7 @@ func TestComponent_RotatesPassword_Soak(t *testing.T) {
 		}
 		return res.StdOut
 	}
-	wantAll(t, up("the-first-password"), "instanceId is not set for "+m.Name)
+	wantAll(t, up("the-first-password"), "the checks passed")
 	first := s.login(t, "shop")
 	up("the-second-password")
 	second := s.login(t, "shop")

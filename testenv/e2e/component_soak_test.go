@@ -19,7 +19,7 @@ const secondCluster = `  vm4:
     properties:
       machines: [{name: kafka-1, address: "${vm4.ip}", instanceId: "${vm4.instanceId}", hostKey: "${vm4.hostKey}"}]
       secrets: {sshPrivateKey: {fn::readFile: keys/id_ed25519}}
-      kafka: {version: 4.4.0, mode: kraft, heap: 320m, config: {log.retention.hours: 24}}
+      kafka: {version: 4.4.0, mode: kraft, heap: 320m, allowAnonymous: true, config: {log.retention.hours: 24}}
       topics: [{name: orders}, {name: trail}]
 outputs:`
 
@@ -97,8 +97,9 @@ func TestComponent_YAMLExample_Soak(t *testing.T) {
 func TestComponent_ReplacesQuorumMember_Soak(t *testing.T) {
 	jvm := fmt.Sprintf("heap: 320m, jvmOptions: %q", quickJVM)
 	for _, c := range []struct{ name, sections, stopped string }{
-		{"controllers", "kafka: {version: 4.4.0, mode: kraft, controllers: {kafka-1: 3001, kafka-2: 3002, kafka-3: 3003}, " + jvm + "}", "kafka"},
-		{"zookeeper", "zookeeper: {" + jvm + "}\n      kafka: {" + jvm + "}", "zookeeper"},
+		{"controllers", "kafka: {version: 4.4.0, mode: kraft, allowAnonymous: true, " +
+			"controllers: {kafka-1: 3001, kafka-2: 3002, kafka-3: 3003}, " + jvm + "}", "kafka"},
+		{"zookeeper", "zookeeper: {" + jvm + "}\n      kafka: {allowAnonymous: true, " + jvm + "}", "zookeeper"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			stack := stackName + "-quorum"

@@ -40,7 +40,8 @@ func TestConnect_WorkerChanges_Soak(t *testing.T) {
 	if err := os.CopyFS(filepath.Join(p.dir, "locks"), os.DirFS("testdata/connect/locks")); err != nil {
 		t.Fatal(err)
 	}
-	p.sections = strings.Replace(fmt.Sprintf(securedBroker, p.machines[0].Name), "  security: {}\n", "", 1) + heartbeatSections
+	broker := fmt.Sprintf(securedBroker, p.machines[0].Name)
+	p.sections = strings.Replace(broker, "security: {}", "allowAnonymous: true", 1) + heartbeatSections
 	p.declare(t, p.sections)
 	p.setSecret(t, "connect.token", "first")
 	const disabled = "  config: {exactly.once.source.support: disabled}\n"

@@ -27,6 +27,7 @@ const debian13Sections = `kafka:
   mode: kraft
   version: 4.4.0
   voters: [%s]
+  allowAnonymous: true
   heap: 320m
   jvmOptions: "` + quickJVM + ` -XX:SharedArchiveFile=` + debian13Archive + `"
   config:

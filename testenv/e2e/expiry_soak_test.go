@@ -26,6 +26,7 @@ const (
       - {name: b, address: 172.30.210.12, container: true}
       - {name: c, address: 172.30.210.13, container: true}
     containers: {subnet: 172.30.210.0/24}
+    requireConfirmation: false
     kafka:
       mode: kraft
       version: 4.4.0
@@ -37,7 +38,7 @@ const (
 `
 )
 
-// expiryCluster has an existing stack file, without requireConfirmation.
+// expiryCluster begins with requireConfirmation: false.
 type expiryCluster struct {
 	project
 	client sarama.Client
@@ -116,11 +117,10 @@ func (c expiryCluster) brokerDrift(t *testing.T) {
 }
 
 func (c expiryCluster) requireConfirmation(t *testing.T) {
-	c.edit(t, "    topics:\n", "    requireConfirmation: true\n    topics:\n")
-	wantAll(t, c.up(t, 2, ""), "pass --yes")
-	wantNone(t, c.up(t, 0, "--yes"), "restart")
+	c.edit(t, "    requireConfirmation: false\n", "")
+	wantNone(t, c.up(t, 0, ""), "restart") // containers need no --yes
 	c.edit(t, "1728000000", "172800000")
-	wantAll(t, c.up(t, 1, "--yes"), "up to 30 of 40 records", "requireConfirmation")
+	wantAll(t, c.up(t, 1, "--yes"), "up to 30 of 40 records", "--yes-delete-data")
 	c.edit(t, "172800000", "1728000000")
 
 	c.run(t, 0, "topic create sized --partitions 1 --config segment.bytes=1048576 --yes")

@@ -18,7 +18,6 @@ const harmfulSettingsConfig = `config:
   weir:cluster:
     machines: [{name: k-1, address: 172.30.172.11, container: true}]
     containers: {subnet: 172.30.172.0/24}
-    requireConfirmation: true
     kafka:
       mode: kraft
       version: 4.3.2

@@ -223,7 +223,8 @@ const smallStack = `config:
       - {name: {{.machine.Name}}, address: {{.machine.Address}}, hostKey: {{.machine.HostKey}}}
     ssh: {privateKeyFile: {{.machine.PrivateKeyFile}}}
     zookeeper: {heap: 128m, jvmOptions: "-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:SharedArchiveFile=/var/cache/weir/kafka-3.9.2.jsa"}
-    kafka: {heap: 256m, config: {queued.max.requests: {{.queued}}, log.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 3, transaction.state.log.num.partitions: 3}, jvmOptions: "-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:SharedArchiveFile=/var/cache/weir/kafka-3.9.2.jsa"}
+    kafka: {allowAnonymous: true,
+      heap: 256m, config: {queued.max.requests: {{.queued}}, log.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 3, transaction.state.log.num.partitions: 3}, jvmOptions: "-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:SharedArchiveFile=/var/cache/weir/kafka-3.9.2.jsa"}
     topics:
       - {name: clicks, partitions: 1, replicationFactor: 1}
     jobs:

@@ -13,7 +13,7 @@ import (
 
 // An installation and a change that are interrupted at every step must reach the same state as uninterrupted ones.
 func TestUp_ResumesAfterEveryStep_Soak(t *testing.T) {
-	up := []string{"up", "--stack", smallName, "--no-verify"}
+	up := []string{"up", "--yes", "--stack", smallName, "--no-verify"}
 	reference := newSmall(t, 31)
 	reference.mustOps(t, 0, up...)
 	installed := endState(t, reference.machines[0])

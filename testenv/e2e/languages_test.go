@@ -118,7 +118,7 @@ func (s twoStacks) importTopic(t *testing.T) {
 // The topic has deleteData, so each replacement could delete its records.
 func (s twoStacks) reconfigure(t *testing.T) {
 	const password = "the-second-password"
-	s.platform.edit(t, "index.ts", "verify: true", `secrets: {"password.shop": "`+password+`"}`)
+	s.platform.edit(t, "index.ts", "    users: {", `    secrets: {"password.shop": "`+password+`"}, users: {`)
 	s.platform.must(t, 0, pulumiUp+" && ops user password shop --revoke-old --yes && ops user credentials shop --dir ../application/client && chown -R nobody ../application/client")
 	s.handOverLogin(t)
 	wantNone(t, s.app.must(t, 0, `pulumi config set --plaintext weir:bootstrapServers "$(pulumi config get weir:bootstrapServers | cut -d, -f2)"

@@ -32,14 +32,14 @@ resources:
   old:
     type: weir:Cluster
     properties:
-      machines: [{name: old-1, address: "${vm1.ip}", hostKey: "${vm1.hostKey}"}]
+      machines: [{name: old-1, address: "${vm1.ip}", instanceId: "${vm1.instanceId}", hostKey: "${vm1.hostKey}"}]
       ssh: {privateKeyFile: "${vm1.privateKeyFile}"}
       kafka: {version: 4.4.0, mode: kraft, tls: {}, security: {}}
       users: {mirror: {read: ["*"]}}
   events:
     type: weir:Cluster
     properties:
-      machines: [{name: new-1, address: "${vm2.ip}", hostKey: "${vm2.hostKey}"}]
+      machines: [{name: new-1, address: "${vm2.ip}", instanceId: "${vm2.instanceId}", hostKey: "${vm2.hostKey}"}]
       kafka: {version: 4.4.0, mode: kraft, tls: {}, security: {}}
       users: {shop: {read: ["*"]}}
 `

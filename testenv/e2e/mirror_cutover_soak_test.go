@@ -24,10 +24,13 @@ func TestMirror_ToolsAndCutover_Soak(t *testing.T) {
 	step(t, "create with the released version", func(t *testing.T) {
 		m.old.usePrograms(t, released)
 		m.next.usePrograms(t, released)
-		m.old.up(t, 0, oldSections)
+		m.old.up(t, 0, strings.Replace(oldSections, "  allowAnonymous: true\n", "", 1))
 		m.base = strings.NewReplacer("4.4.0", "4.3.2", "  tls: {}\n  security: {}\n", "").Replace(fmt.Sprintf(securedBroker, m.next.machines[0].Name)) + workerSection
 		m.source.brokers = []string{m.old.machines[0].Address + ":9092"}
 		m.next.up(t, 0, m.with(m.all()))
+		m.base = strings.Replace(m.base, "kafka:\n", "kafka:\n  allowAnonymous: true\n", 1)
+		m.old.setFile(t, m.old.stackFile(t, oldSections))
+		m.next.setFile(t, m.next.stackFile(t, m.with(m.all())))
 	})
 	m.source, m.target = newKafkaEnd(t, m.source.brokers[0], nil), newKafkaEnd(t, m.next.machines[0].Address+":9092", nil)
 	for _, topic := range []string{"m-first", "m-second"} {

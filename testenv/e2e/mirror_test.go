@@ -24,6 +24,7 @@ const (
 	// oldSections declares Kafka 3.9 with ZooKeeper.
 	oldSections = `zookeeper: {heap: 128m, jvmOptions: "` + quickJVM + `"}
 kafka:
+  allowAnonymous: true
   heap: 384m
   jvmOptions: "` + quickJVM + `"
   config: {log.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 3, transaction.state.log.num.partitions: 3}

@@ -26,7 +26,7 @@ func testInstall_OfflineWithNetworkRefused(t *testing.T) {
 	on(t, m, "ip route del default; ! ip route get 192.0.2.1; ! ip -6 route get 2001:db8::1")
 	door := refuseNetwork(t)
 	t.Setenv("WEIR_CACHE", t.TempDir())
-	r = p.mustOps(t, 1, "up", "--no-verify")
+	r = p.mustOps(t, 1, "up", "--yes", "--no-verify")
 	wantAll(t, r.stderr, "release kafka 3.9.2", "mvn failed to download 105 files: ", "set WEIR_FETCHED to a directory created by", "refused (http://127.0.0.1:")
 	wantCleanOutput(t, r, nil)
 	if door.Load() == 0 {
@@ -35,7 +35,7 @@ func testInstall_OfflineWithNetworkRefused(t *testing.T) {
 
 	door.Store(0)
 	t.Setenv("WEIR_FETCHED", fetched)
-	p.mustOps(t, 0, "up", "--no-verify")
+	p.mustOps(t, 0, "up", "--yes", "--no-verify")
 	wantAll(t, on(t, m, "systemctl is-active weir-kafka; /opt/weir/kafka/current/bin/kafka-topics.sh --version"), "active\n", "3.9.2")
 	if n := door.Load(); n > 0 {
 		t.Errorf("got %d connections, want none, because the software was fetched before", n)

@@ -6,7 +6,8 @@ import "testing"
 
 func TestMonitoring_RetriesFailedPackage_Soak(t *testing.T) {
 	const (
-		sections = `kafka: {mode: kraft, version: 4.4.0, heap: 320m, jvmOptions: "` + quickJVM + `", config: {log.cleaner.dedupe.buffer.size: 4194304}}
+		sections = `kafka: {mode: kraft, version: 4.4.0, allowAnonymous: true,
+  heap: 320m, jvmOptions: "` + quickJVM + `", config: {log.cleaner.dedupe.buffer.size: 4194304}}
 monitoring: {prometheus: none}
 `
 		offline = "/etc/apt/apt.conf.d/99offline"

@@ -40,6 +40,8 @@ type programFile struct {
 	ClientTopic string
 	// DeleteBeforeReplace sets that option on everything but the containers. Hold stops the update before its deletions.
 	DeleteBeforeReplace, Hold bool
+	// OmitInstanceIDs declares the machines without that input.
+	OmitInstanceIDs bool
 }
 
 // programStack is a stack that only the Pulumi CLI updates. kafka and config are parts of Cluster.
@@ -79,6 +81,7 @@ func newProgramStack(t *testing.T, machines int, topics ...section) *programStac
 	s.programFile = programFile{Network: programNetwork, Machines: machines, Resource: "events", Cluster: section{
 		"name": "events", "kafka": s.kafka, "topics": topics, "users": section{"shop": section{"read": []string{"*"}, "write": []string{"*"}}},
 	}}
+	s.Cluster["verify"] = false // the scenarios break the cluster on purpose, and count the changed resources
 	s.run(t, 0, "pulumi stack init "+s.stack)
 	return s
 }
@@ -87,6 +90,7 @@ func newProgramStack(t *testing.T, machines int, topics ...section) *programStac
 func (s *programStack) useZooKeeper() {
 	s.kafka["tls"], s.kafka["security"], s.Cluster["users"] = nil, nil, nil
 	s.kafka["version"], s.kafka["mode"], s.kafka["jvmOptions"] = "3.9.2", "zookeeper", quickJVM
+	s.kafka["allowAnonymous"] = true
 	s.Cluster["zookeeper"] = section{"heap": "256m", "jvmOptions": quickJVM}
 }
 

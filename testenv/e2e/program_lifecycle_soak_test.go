@@ -12,7 +12,7 @@ func TestProgram_Lifecycle_Soak(t *testing.T) {
 	s := newProgramStack(t, 3, section{"name": "anonymous", "partitions": 3}, section{"name": "orders", "partitions": 8})
 	users := s.Cluster["users"]
 	s.useZooKeeper()
-	s.Cluster["verify"], s.Cluster["requireConfirmation"] = true, true
+	delete(s.Cluster, "verify")
 	up := func(t *testing.T, line string) string {
 		t.Helper()
 		output := s.run(t, 0, line+" --yes --skip-preview")
@@ -70,17 +70,18 @@ func TestProgram_Verification_Soak(t *testing.T) {
 	logs := section{"name": "logs", "partitions": 1}
 	s := newProgramStack(t, 1, logs)
 	users := s.Cluster["users"].(section)
-	users["leaver"], s.Cluster["verify"] = section{"read": []string{"logs"}}, true
+	users["leaver"] = section{"read": []string{"logs"}}
+	delete(s.Cluster, "verify")
 	const healthy, unhealthy = "cluster events is healthy", "the cluster failed its checks"
 	wantAll(t, s.run(t, 0, "pulumi up --yes"), healthy)
 	step(t, "no change runs no checks", func(t *testing.T) {
 		wantNone(t, s.run(t, 0, pulumiUp+" --expect-no-changes"), healthy)
 	})
-	step(t, "preflight stops only a verified update", func(t *testing.T) {
+	step(t, "preflight also stops an unverified update", func(t *testing.T) {
 		s.kafka["heap"] = "900g"
 		wantAll(t, s.run(t, pulumiFailed, "pulumi preview"), "the preflight checks failed")
 		s.Cluster["verify"] = false
-		wantAll(t, s.run(t, 0, "pulumi preview"), "the preflight checks failed", "the update continues")
+		wantAll(t, s.run(t, pulumiFailed, "pulumi preview"), "the preflight checks failed")
 		s.kafka["heap"], s.Cluster["verify"] = "320m", true
 	})
 	s.run(t, 0, "ops config set broker 0 leader.replication.throttled.rate=1000 --yes") // no update removes it

@@ -60,7 +60,6 @@ func TestProgram_Repair_Soak(t *testing.T) {
 	})
 	t.Run("unfinished update", func(t *testing.T) {
 		s.config["log.retention.ms"], s.Cluster["topics"] = "999999999999", []section{{"name": "logs", "partitions": 1, "config": section{"retention.ms": "1"}}}
-		s.Cluster["requireConfirmation"] = true
 		wantAll(t, s.run(t, pulumiFailed, pulumiUp), "events/kafka updated")
 		wantAll(t, s.run(t, 1, "ops repair --yes"), "a later update is unfinished")
 	})

@@ -99,7 +99,6 @@ func testProgram_PreviewNamesLosses(t *testing.T) {
 		wantAll(t, s.run(t, 0, "pulumi preview --refresh=false"), "expires up to 300 of 300 records", "removing topic swap deletes all its records if deleteData was set")
 	})
 	step(t, "the hint consents to the expiry", func(t *testing.T) {
-		s.Cluster["requireConfirmation"] = true
 		output := s.run(t, 0, suggested(t, s.run(t, pulumiFailed, pulumiUp), "WEIR_EXPIRE_RECORDS=logs pulumi up")+" --yes")
 		wantAll(t, output, "removing topic swap deletes it") // the failed update has left that pending
 		wantNone(t, s.run(t, 0, "pulumi preview --expect-no-changes"), "removing")

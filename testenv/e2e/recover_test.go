@@ -35,7 +35,8 @@ func testRecover_RebuildsStackFileWithoutRestart(t *testing.T) {
 	r := p.mustOps(t, 0, slices.Concat([]string{"stack", "recover", "anew"}, flags)...)
 	wantCleanOutput(t, r, nil)
 	text := p.file(t)
-	wantAll(t, text, "name: "+stackName+"\n", "zookeeper:\n      heap: 256m\n      jvmOptions: -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:SharedArchiveFile=/var/cache/weir/kafka-3.9.2.jsa\n    kafka:\n      heap: 512m\n",
+	wantAll(t, text, "name: "+stackName+"\n", "zookeeper:\n      heap: 256m\n      jvmOptions: -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:SharedArchiveFile=/var/cache/weir/kafka-3.9.2.jsa\n",
+		"    kafka:\n      allowAnonymous: true\n      heap: 512m\n",
 		"- {name: user-behavior-topic, partitions: 3}\n", "- {name: producer, kind: producer, machine: weir-1, topic: user-behavior-topic}\n",
 		"- {name: popularity, kind: popularity, machine: weir-2, topic: user-behavior-topic, http: {access: public}}\n")
 	wantNone(t, text, "members", "brokers", "__consumer_offsets", "weir-verify", ".popularity", "os:")

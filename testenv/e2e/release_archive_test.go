@@ -28,7 +28,7 @@ const releaseConfig = `config:
     machines: [{name: MACHINE, address: "ADDRESS", hostKey: HOSTKEY}]
     ssh: {privateKeyFile: KEY}
     zookeeper: {heap: 128m, jvmOptions: "-XX:+UseSerialGC -XX:TieredStopAtLevel=1"}
-    kafka: {heap: 256m, jvmOptions: "-XX:+UseSerialGC -XX:TieredStopAtLevel=1", RELEASE}
+    kafka: {allowAnonymous: true, heap: 256m, jvmOptions: "-XX:+UseSerialGC -XX:TieredStopAtLevel=1", RELEASE}
 `
 
 // writeRelease writes a single-machine stack with the given Kafka release settings.
@@ -64,7 +64,7 @@ func testRelease_InstalledFromAnArchiveOnlyIfValid(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			p.writeRelease(t, m, c.release)
-			r := p.mustOps(t, 1, "up")
+			r := p.mustOps(t, 1, "up", "--yes")
 			wantAll(t, r.stderr, c.want...)
 			wantCleanOutput(t, r, nil)
 		})
@@ -78,7 +78,7 @@ func testRelease_InstalledFromAnArchiveOnlyIfValid(t *testing.T) {
 func (p project) wantReleaseInstalled(t *testing.T, m testenv.Machine, release, notice string) {
 	t.Helper()
 	p.writeRelease(t, m, release)
-	p.mustOps(t, 0, "up", "--no-verify") // the gates still check the broker
+	p.mustOps(t, 0, "up", "--yes", "--no-verify") // the gates still check the broker
 	const current = "/opt/weir/kafka/current/"
 	wantAll(t, on(t, m, "systemctl is-active weir-kafka; cat "+current+"NOTICE; "+current+"bin/kafka-topics.sh --version"), "active\n", notice, "3.9.2")
 }

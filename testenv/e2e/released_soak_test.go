@@ -11,10 +11,10 @@ import (
 	"weir/provision/kafka"
 )
 
-// The last release creates a cluster and is killed in the middle of a procedure, which the current programs then finish.
+// An earlier release creates a cluster and is killed in the middle of a procedure, which the current programs then finish.
 func TestReleased_InterruptedProceduresResume_Soak(t *testing.T) {
 	const combined roleLayout = "vvv"
-	released := releasedPrograms(t)
+	released := programsAt(t, "ed8e3c83")
 	up := func(t *testing.T, r quorumReplay) { r.run(t, "up", "--yes", "--no-verify") }
 	for _, p := range []struct {
 		name              string
@@ -37,7 +37,7 @@ func TestReleased_InterruptedProceduresResume_Soak(t *testing.T) {
 		}, up},
 		{"recovery", combined, func(t *testing.T, r quorumReplay) {
 			r.loseDisks(t, kafka.Unit, 2, 3)
-			// The last release trusts a leader that has not noticed the loss yet.
+			// That release trusts a leader that has not noticed the loss yet.
 			eventually(t, "the leader resigns", func() bool { return r.voters(t.Context()) == nil })
 			r.killRecovery(t, "node-1: started", 2, 3)
 		}, func(t *testing.T, r quorumReplay) {

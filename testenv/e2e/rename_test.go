@@ -28,20 +28,20 @@ func testRenameMachine_KeepsFiles(t *testing.T) {
 		return strings.ReplaceAll(on(t, m, "cat "+manifest+"; ls -l "+limitsFile), `"old"`, `"new"`)
 	}
 	named("old")
-	p.mustOps(t, 0, "up", "--no-verify")
+	p.mustOps(t, 0, "up", "--yes", "--no-verify")
 	before := state()
 
 	named("new")
 	r := p.mustOps(t, 0, "preview")
 	wantAll(t, r.stdout, "change manifest "+manifest+" (machine renamed from old)", "remove Host old", "nothing is removed, because the machine was renamed to new")
 	wantNone(t, r.stdout, "remove file", "remove directory")
-	p.mustOps(t, 0, "up", "--no-verify")
+	p.mustOps(t, 0, "up", "--yes", "--no-verify")
 	after := state()
 	// Ignore the manifest checksum, which includes the machine name.
 	if withoutLines(after, `"sum"`) != withoutLines(before, `"sum"`) {
 		t.Errorf("got these changes on the machine, want none:\n%s", difference(before, after))
 	}
-	r = p.mustOps(t, 0, "up", "--no-verify")
+	r = p.mustOps(t, 0, "up", "--yes", "--no-verify")
 	wantAll(t, r.stdout, ": no changes")
 }
 
@@ -53,7 +53,7 @@ func testUp_PreservesSymlinkedDirectories(t *testing.T) {
 	undo(t, m, resetHost)
 	on(t, m, "for d in /var/lib/weir /opt/weir; do rm -rf $d; mkdir -p /srv/large$d; ln -s /srv/large$d $d; done")
 	p.setFile(t, fill(t, hostOnly, map[string]any{"machine": m, "user": "root"})+"    ssh: {privateKeyFile: "+m.PrivateKeyFile+"}\n")
-	p.mustOps(t, 0, "up", "--no-verify")
+	p.mustOps(t, 0, "up", "--yes", "--no-verify")
 	wantAll(t, p.mustOps(t, 0, "up", "--no-verify").stdout, ": no changes")
 	p.mustOps(t, 0, "drift")
 	on(t, m, "test -L /opt/weir -a -L /var/lib/weir -a -s /srv/large/var/lib/weir/manifest/host.json")

@@ -52,7 +52,7 @@ func TestRenameMachine_KeepsServicesRunning_Soak(t *testing.T) {
 		}
 	}
 	declare(config)
-	g.mustOps(t, 0, "up", "--stack", smallName)
+	g.mustOps(t, 0, "up", "--yes", "--stack", smallName)
 	h := existingCluster{machines: g.machines, brokers: []string{m.Address + ":9092"}}
 	h.seedTopic(t, "kept", fewMessages)
 	pids := func() string {
@@ -62,19 +62,19 @@ func TestRenameMachine_KeepsServicesRunning_Soak(t *testing.T) {
 
 	renamed := strings.NewReplacer(name, strings.Replace(name, m.Name+",", "db-1, replaces: "+m.Name+",", 1), "machine: "+m.Name, "machine: db-1").Replace(config)
 	declare(strings.Replace(renamed, ", replaces: "+m.Name, "", 1))
-	r := g.mustOps(t, 1, "up", "--stack", smallName, "--no-verify")
+	r := g.mustOps(t, 1, "up", "--yes", "--stack", smallName, "--no-verify")
 	wantAll(t, r.all(), "previously belonged to "+m.Name, "set replaces: "+m.Name+" on machine db-1")
 
 	// Changing the SSH address as well is rejected, because the same machine would be removed through one
 	// address and added through the other.
 	declare(strings.Replace(renamed, "address: "+m.Address, `sshAddress: "`+ipv6(t, m)+`", address: `+m.Address, 1))
-	r = g.mustOps(t, 1, "up", "--stack", smallName, "--no-verify")
+	r = g.mustOps(t, 1, "up", "--yes", "--stack", smallName, "--no-verify")
 	wantAll(t, r.all(), "machine db-1: no changes were made: its manifests identify it as machine "+m.Name, "keep its old address")
 
 	declare(renamed)
 	r = g.mustOps(t, 0, "preview", "--stack", smallName)
 	wantNone(t, r.stdout, "remove file", "remove data", "stop service", "restart service")
-	g.mustOps(t, 0, "up", "--stack", smallName)
+	g.mustOps(t, 0, "up", "--yes", "--stack", smallName)
 	if now := pids(); now != before {
 		t.Errorf("services were disturbed:\n%s", difference(before, now))
 	}
@@ -83,7 +83,7 @@ func TestRenameMachine_KeepsServicesRunning_Soak(t *testing.T) {
 	if now := endState(t, m); withoutLines(now, manifests) != withoutLines(end, manifests) {
 		t.Errorf("the machine is not as it was:\n%s", difference(end, now))
 	}
-	r = g.mustOps(t, 0, "up", "--stack", smallName)
+	r = g.mustOps(t, 0, "up", "--yes", "--stack", smallName)
 	wantAll(t, r.stdout, ": no changes")
 }
 

@@ -75,7 +75,7 @@ var (
 // The same applies when changing back to the original directory.
 func TestDataDir_SingleBrokerRequiresManualCopy_Soak(t *testing.T) {
 	g := newSmall(t, 31)
-	g.mustOps(t, 0, "up", "--stack", smallName, "--no-verify")
+	g.mustOps(t, 0, "up", "--yes", "--stack", smallName, "--no-verify")
 	h := existingCluster{machines: g.machines, brokers: []string{g.machines[0].Address + ":9092"}}
 	h.seedTopic(t, "taken-along", countedMessages)
 	here := fill(t, smallStack, map[string]any{"machine": g.machines[0], "queued": 500})
@@ -83,18 +83,18 @@ func TestDataDir_SingleBrokerRequiresManualCopy_Soak(t *testing.T) {
 		if err := g.write(g.stack, config); err != nil {
 			t.Fatal(err)
 		}
-		r := g.mustOps(t, 1, "up", "--stack", smallName, "--no-verify")
+		r := g.mustOps(t, 1, "up", "--yes", "--stack", smallName, "--no-verify")
 		command := copyHint.FindStringSubmatch(r.all())
 		if command == nil {
 			t.Fatalf("it does not say how to take the data along:\n%s", r.all())
 		}
 		on(t, g.machines[0], "rm -rf "+strings.Fields(command[1])[6]+"; "+command[1])
-		g.mustOps(t, 0, "up", "--stack", smallName)
+		g.mustOps(t, 0, "up", "--yes", "--stack", smallName)
 		h.wantMessages(t, "taken-along", countedMessages)
 	}
 
 	on(t, g.machines[0], "systemctl stop weir-kafka.service; rm -r /var/lib/weir/kafka")
-	r := g.mustOps(t, 1, "up", "--stack", smallName, "--no-verify")
+	r := g.mustOps(t, 1, "up", "--yes", "--stack", smallName, "--no-verify")
 	command := discardHint.FindStringSubmatch(r.all())
 	if command == nil {
 		t.Fatalf("it does not say how to begin anew:\n%s", r.all())

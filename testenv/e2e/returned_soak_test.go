@@ -25,6 +25,7 @@ const (
       heap: 320m
       jvmOptions: "-XX:+UseSerialGC -XX:TieredStopAtLevel=1"
       receipt: false
+      allowAnonymous: true
       voters: [k-1]
       config: {log.cleaner.dedupe.buffer.size: 4194304}
 `

@@ -33,7 +33,7 @@ func testSecrets_NotLeakedToOutputOrFiles(t *testing.T) {
 		output.WriteString(r.all())
 		return r
 	}
-	run("up", "--no-verify")
+	run("up", "--yes", "--no-verify")
 	on(t, m, "chmod 0700 /etc/weir")
 	wantAll(t, run("preview").stdout, "/etc/weir", "0700")
 	for range 2 { // the drift must still be reported after a refresh
@@ -58,11 +58,12 @@ func testUp_RejectsMachineOfAnotherCluster(t *testing.T) {
 	values := map[string]any{"free": free, "machine": taken, "user": "root"}
 	login := "    ssh: {privateKeyFile: {{.machine.PrivateKeyFile}}}\n"
 	p.setFile(t, fill(t, hostOnly+login, values))
-	second := hostOnly + "      - {name: bare-1, address: {{.free.Address}}, hostKey: {{.free.HostKey}}}\n" + login + "    zookeeper: {}\n    kafka: {}\n"
+	second := hostOnly + "      - {name: bare-1, address: {{.free.Address}}, hostKey: {{.free.HostKey}}}\n" + login +
+		"    zookeeper: {}\n    kafka: {allowAnonymous: true}\n"
 	p.forStack("second").setFile(t, fill(t, second, values))
-	p.mustOps(t, 0, "up", "--no-verify")
+	p.mustOps(t, 0, "up", "--yes", "--no-verify")
 	before := []string{fingerprint(t, free), fingerprint(t, taken)}
-	r := p.forStack("second").mustOps(t, 1, "up")
+	r := p.forStack("second").mustOps(t, 1, "up", "--yes")
 	wantAll(t, r.stderr, "machine bare-3", `belongs to cluster "first"`, `expected an unused machine or a member of cluster "second"`, "/var/lib/weir/manifest/host.json", "remove the machine from that cluster first")
 	wantCleanOutput(t, r, nil)
 	wantUnchanged(t, free, before[0])

@@ -40,7 +40,7 @@ func newSite(t *testing.T) *site {
 		t.Fatal(err)
 	}
 	s.apply(t, 0, strings.NewReplacer(
-		"172.30.77.", siteNet, "    verify: true", "    verify: true\n    containers: {subnet: "+siteNet+"0/24}",
+		"172.30.77.", siteNet, "    machines:", "    containers: {subnet: "+siteNet+"0/24}\n    machines:",
 		"      - {name: producer", "      # {name: producer", "replicationFactor: 3}", "replicationFactor: 3, config: {retention.ms: -1}}",
 		"http: {}", `http: {}, args: {page-link: "https://forum.example{path}", hide: "/admin/* /login"}`,
 	).Replace(string(example)))

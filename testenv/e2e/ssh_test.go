@@ -159,7 +159,7 @@ func testSSH_MachineIsReachedByEveryMethod(t *testing.T) {
 				return
 			}
 			on(t, n.inner, "rm -f "+limitsFile)
-			r := p.mustOps(t, 0, "up", "--no-verify")
+			r := p.mustOps(t, 0, "up", "--yes", "--no-verify")
 			wantCleanOutput(t, r, w.secrets)
 			on(t, n.inner, "test -s "+limitsFile)
 		})

@@ -10,6 +10,7 @@ import (
 )
 
 const tieredBroker = `kafka:
+  allowAnonymous: true
   mode: kraft
   version: 4.3.2
   heap: 384m

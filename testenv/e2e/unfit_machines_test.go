@@ -38,7 +38,7 @@ const (
 	validSSH    = "{privateKeyFile: {{.second.PrivateKeyFile}}}"
 	validRest   = `
     zookeeper: {heap: 256m}
-    kafka: {heap: 256m}`
+    kafka: {allowAnonymous: true, heap: 256m}`
 )
 
 const refusedConfig = `config:
@@ -87,7 +87,7 @@ var refusals = []refusal{
 	},
 	{
 		name: "disk too small",
-		rest: "\n    zookeeper: {heap: 256m}\n    kafka: {heap: 256m, dataDir: /srv/small/kafka}",
+		rest: "\n    zookeeper: {heap: 256m}\n    kafka: {allowAnonymous: true, heap: 256m, dataDir: /srv/small/kafka}",
 		arrange: func(t *testing.T, _, second testenv.Machine) {
 			undo(t, second, "umount /srv/small; rmdir /srv/small")
 			on(t, second, "mkdir -p /srv/small; mount -t tmpfs -o size=64m small /srv/small")
@@ -131,7 +131,7 @@ func wantRefusals(t *testing.T, cases []refusal) {
 				c.arrange(t, first, second)
 			}
 			before := []string{fingerprint(t, first), fingerprint(t, second)}
-			r := p.mustOps(t, 1, "up")
+			r := p.mustOps(t, 1, "up", "--yes")
 			for _, part := range c.wantErr {
 				wantAll(t, r.stderr, fill(t, part, values))
 			}

@@ -28,6 +28,7 @@ const vmConfig = `config:
       mode: kraft
       version: %s
       dataDir: /data/kafka
+      allowAnonymous: true
       heap: 320m
       jvmOptions: "` + quickJVM + ` -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote"
       config: {log.flush.interval.messages: 1, log.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 1}

@@ -6,5 +6,4 @@ weir.Topic(
     partitions=3,
     replication_factor=3,
     config={"retention.ms": "604800000"},
-    require_confirmation=True,
 )

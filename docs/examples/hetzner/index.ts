@@ -49,8 +49,6 @@ const nodes = [1, 2, 3].map(n => {
 const cluster = new weir.Cluster("events", {
     machines: nodes.map(node => node.machine),
     secrets: { sshPrivateKey: login.privateKeyOpenssh },
-    verify: true,
-    requireConfirmation: true,
     kafka: { version: "4.4.0", mode: "kraft", dataDir: `${mountPoint}/data`, diskReserve: "1g", tls: {}, security: {} },
     users: { shop: { groups: ["shop.*"], acls: [{ allow: ["All"], topics: ["shop.*"] }] } },
 }, { dependsOn: nodes.map(node => node.attachment) });

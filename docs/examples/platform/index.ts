@@ -9,8 +9,6 @@ const vms = [1, 2, 3].map(n => new weir.Machine(`vm${n}`, {
 const cluster = new weir.Cluster("events", {
     machines: vms.map((vm, i) => ({ name: `kafka-${i + 1}`, address: vm.ipAddress, instanceId: vm.instanceId, hostKey: vm.hostKey })),
     ssh: { privateKeyFile: vms[0].privateKeyFile },
-    verify: true,
-    requireConfirmation: true,
     kafka: { version: "4.4.0", mode: "kraft", heap: "320m", tls: {}, security: {} },
     users: {
         shop: { groups: ["shop.*"], acls: [{ allow: ["All"], topics: ["shop.*"] }] },

@@ -25,7 +25,7 @@ func main() {
 		}
 		orders := pulumi.ToStringArray([]string{"orders"})
 		cluster, err := weir.NewCluster(ctx, "events", &weir.ClusterArgs{
-			Machines: machines, Ssh: ssh, Verify: pulumi.Bool(true), RequireConfirmation: pulumi.Bool(true),
+			Machines: machines, Ssh: ssh,
 			Kafka: weir.ClusterKafkaArgs{Version: pulumi.String("4.4.0"), Mode: pulumi.String("kraft"), Heap: pulumi.String("320m"),
 				Tls: weir.ClusterTLSArgs{}, Security: weir.ClusterSecurityArgs{}},
 			Topics: weir.ClusterTopicArray{weir.ClusterTopicArgs{Name: pulumi.String("orders"), Partitions: pulumi.Int(3)}},

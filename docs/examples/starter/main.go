@@ -26,12 +26,10 @@ func declare(ctx *pulumi.Context) error {
 		})
 	}
 	cluster, err := weir.NewCluster(ctx, "article", &weir.ClusterArgs{
-		Machines:            machines,
-		Containers:          weir.ClusterContainersArgs{Subnet: pulumi.String("172.30.133.0/24")},
-		Verify:              pulumi.Bool(true),
-		RequireConfirmation: pulumi.Bool(true),
-		Zookeeper:           weir.ClusterZooKeeperArgs{Heap: pulumi.String("256m")},
-		Kafka:               weir.ClusterKafkaArgs{Heap: pulumi.String("512m")},
+		Machines:   machines,
+		Containers: weir.ClusterContainersArgs{Subnet: pulumi.String("172.30.133.0/24")},
+		Zookeeper:  weir.ClusterZooKeeperArgs{Heap: pulumi.String("256m")},
+		Kafka:      weir.ClusterKafkaArgs{Heap: pulumi.String("512m")},
 		Topics: weir.ClusterTopicArray{
 			weir.ClusterTopicArgs{Name: topic, Partitions: pulumi.Int(3), ReplicationFactor: pulumi.Int(3)},
 		},

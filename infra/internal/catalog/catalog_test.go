@@ -32,7 +32,7 @@ func TestAll_DeclaresEveryResourceTypeOnce(t *testing.T) {
 
 func TestServers_CoverEveryOptionalSection(t *testing.T) {
 	for _, f := range config.Fields(reflect.TypeFor[config.Config]()) {
-		if f.Type.Kind() != reflect.Pointer {
+		if f.Type.Kind() != reflect.Pointer || f.Type.Elem().Kind() != reflect.Struct {
 			continue
 		}
 		var c config.Config

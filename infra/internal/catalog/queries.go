@@ -15,12 +15,17 @@ import (
 )
 
 // Warnings returns the settings that are valid but probably a mistake.
-func Warnings(c config.Config) problem.List {
+func Warnings(c config.Config) problem.List { return include.Locate(c.Included, warnings(c).List()) }
+
+// Unsafe returns the problems that fail the validation, the preview and the update of a config, but no other command.
+func Unsafe(c config.Config) problem.List { return include.Locate(c.Included, warnings(c).Unsafe) }
+
+func warnings(c config.Config) component.Warnings {
 	var w component.Warnings
 	for _, comp := range Configured(c) {
 		comp.Warn(c, &w)
 	}
-	return include.Locate(c.Included, w.List())
+	return w
 }
 
 // Settings returns all pass-through settings, keyed by config path.

@@ -37,27 +37,40 @@ type Cluster struct {
 	Outputs pulumi.Map
 }
 
-// New registers a Cluster resource and its children for the project in root. It registers nothing if the inputs are
-// invalid. The dependencies in opts also apply to each child, so that the children are deleted before the machines.
-// owners maps the names of the program's clusters to the names of their resources. New adds this one. render rewrites the
-// commands in a warning. If the children need a ProxyCommand, useSSHConfig first receives the path of ssh.config.
-func New(
-	ctx *pulumi.Context, root, name string, given property.Map, owners *sync.Map,
-	render func(string) string, useSSHConfig func(file string) error, opts pulumi.ResourceOption,
-) (*Cluster, error) {
+// Env holds the provider's part in the registration of a Cluster resource.
+type Env struct {
+	// Root is the project directory.
+	Root string
+	// Owners maps the names of the program's clusters to the names of their resources. New adds one.
+	Owners *sync.Map
+	// Render rewrites the commands in a warning.
+	Render func(string) string
+	// UseSSHConfig receives the path of ssh.config, if the children need a ProxyCommand.
+	UseSSHConfig func(file string) error
+	// Repair accepts unsafe inputs, because a repair applies only those that are already deployed.
+	Repair bool
+}
+
+// New registers a Cluster resource and its children. It registers nothing if the inputs are invalid or unsafe. The
+// dependencies in opts also apply to each child, so that the children are deleted before the machines.
+func New(ctx *pulumi.Context, env Env, name string, given property.Map, opts pulumi.ResourceOption) (*Cluster, error) {
 	in, err := readInputs(given)
 	if err != nil {
 		return nil, err
 	}
-	d, err := in.declaration(ctx, root, name)
+	d, err := in.declaration(ctx, env.Root, name)
 	if err != nil {
 		return nil, err
 	}
-	if owner, _ := owners.LoadOrStore(d.Config.Name, name); owner != name { // the two would share a CA
+	unsafe := append(in.missingInstanceIDs(d.Config.Machines), catalog.Unsafe(d.Config)...)
+	if len(unsafe) > 0 && !env.Repair {
+		return nil, unsafe.Err()
+	}
+	if owner, _ := env.Owners.LoadOrStore(d.Config.Name, name); owner != name { // the two would share a CA
 		return nil, fmt.Errorf("name: %s is already the name of the cluster of resource %s", d.Config.Name, owner)
 	}
 	if d.Config.UsesProxyCommand() {
-		if err := useSSHConfig(d.Config.SSH.Config); err != nil {
+		if err := env.UseSSHConfig(d.Config.SSH.Config); err != nil {
 			return nil, err
 		}
 	}
@@ -70,9 +83,10 @@ func New(
 	if err := ctx.RegisterComponentResource(component.ClusterType, name, c, opts); err != nil {
 		return nil, err
 	}
-	for _, w := range append(catalog.Warnings(d.Config), in.warnings(d.Config.Machines)...) {
+	for _, w := range append(catalog.Warnings(d.Config), in.rounded...) {
 		if !unknown.In(w.Message) {
-			_ = ctx.Log.Warn(render(w.String()), &pulumi.LogArgs{Resource: c}) // a lost engine also fails the next registration
+			// A lost engine also fails the next registration.
+			_ = ctx.Log.Warn(env.Render(w.String()), &pulumi.LogArgs{Resource: c})
 		}
 	}
 	d.Parent = &declare.Parent{Resource: c, Name: name, Dependencies: options.DependsOn, InstanceIDs: in.instanceIDs, TrustOnFirstUse: in.trustOnFirstUse}

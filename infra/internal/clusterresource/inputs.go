@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
@@ -71,19 +70,17 @@ func readInputs(given property.Map) (*inputs, error) {
 	return in, in.problems.Err()
 }
 
-// warnings reports the machines without an instance id. Requiring one would break existing programs.
-func (in *inputs) warnings(machines []config.Machine) (warnings problem.List) {
-	var names []string
-	for _, m := range machines {
+// missingInstanceIDs reports the machines without an instance id. A new VM at the same address would bypass the checks
+// for a replacement.
+func (in *inputs) missingInstanceIDs(machines []config.Machine) (problems problem.List) {
+	for i, m := range machines {
 		if !m.Container && in.instanceIDs[m.Name] == "" {
-			names = append(names, m.Name)
+			problems.Add(fmt.Sprintf("machines[%d].%s", i, InstanceIDKey), "is required to detect a replacement of %s; "+
+				"pass the VM's id, or any constant for a physical machine (docs/pulumi-cluster.md#replace-a-machine)",
+				m.Name)
 		}
 	}
-	if len(names) > 0 {
-		warnings.Add("machines", "%s is not set for %s, so a new VM at the same address would bypass the checks for a replacement; "+
-			"set it to the VM's id, or to any constant for a physical machine (docs/pulumi-cluster.md#replace-a-machine)", InstanceIDKey, strings.Join(names, ", "))
-	}
-	return append(warnings, in.rounded...)
+	return problems
 }
 
 func (in *inputs) readSecrets(v property.Value) {

@@ -9,7 +9,7 @@ import (
 	"weir/infra/internal/config"
 )
 
-func TestWarnings_NameMachinesWithoutInstanceID(t *testing.T) {
+func TestInputs_RequireInstanceID(t *testing.T) {
 	machine := func(name string, id property.Value) property.Value {
 		return property.New(map[string]property.Value{"name": property.New(name), InstanceIDKey: id})
 	}
@@ -20,18 +20,19 @@ func TestWarnings_NameMachinesWithoutInstanceID(t *testing.T) {
 		t.Fatal(err)
 	}
 	identified := []config.Machine{{Name: "known"}, {Name: "new"}, {Name: "container", Container: true}}
-	if got := in.warnings(identified); len(got) > 0 {
-		t.Errorf("got %v, want no warning", got)
+	if got := in.missingInstanceIDs(identified); len(got) > 0 {
+		t.Errorf("got %v, want no problem", got)
 	}
-	if got := in.warnings(append(identified, config.Machine{Name: "unset"})); len(got) != 1 || !strings.Contains(got[0].Message, "is not set for unset, so") {
-		t.Errorf("got %v, want one warning about the machine unset", got)
+	got := in.missingInstanceIDs(append(identified, config.Machine{Name: "unset"}))
+	if len(got) != 1 || got[0].Path != "machines[3].instanceId" || !strings.Contains(got[0].Message, "physical") {
+		t.Errorf("got %v, want one problem that says what to pass for the machine unset", got)
 	}
 }
 
 func TestInputs_WarnOfRoundedNumber(t *testing.T) {
 	for n, want := range map[float64]int{1<<53 - 1: 0, 1<<53 + 1: 1} {
 		in, err := readInputs(property.NewMap(map[string]property.Value{"retention.ms": property.New(n)}))
-		if got := in.warnings(nil); err != nil || len(got) != want {
+		if got := in.rounded; err != nil || len(got) != want {
 			t.Errorf("%f: got %v, %v; want %d warnings", n, got, err, want)
 		}
 	}

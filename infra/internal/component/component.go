@@ -82,9 +82,12 @@ type Settings struct {
 // Warnings groups warnings by subject, in the order in which they are shown.
 type Warnings struct {
 	Quorum, SSH, Brokers, Ensemble, Permissions, Network, Durability problem.List
+	// Unsafe holds the problems that stop a user from applying the config. They are not validation errors, because a
+	// deployed cluster may have them, and must remain operable.
+	Unsafe problem.List
 }
 
-// List returns all warnings in order.
+// List returns all warnings in order, without Unsafe.
 func (w Warnings) List() problem.List {
 	return slices.Concat(w.Quorum, w.SSH, w.Brokers, w.Ensemble, w.Permissions, w.Network, w.Durability)
 }

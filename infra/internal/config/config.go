@@ -1,6 +1,5 @@
 // Package config defines the types of the stack file, and derives the values that all components need from them:
-// connection settings, and the specs of Kafka and ZooKeeper. Package stack exports the sections as aliases, so
-// their exported fields and methods are part of weir's public API.
+// connection settings, and the specs of Kafka and ZooKeeper.
 //
 // The comments on Config and its sections are the source of docs/reference/config.md. A field comment starts with
 // the field's name, refers to other keys by their YAML names, and ends with "Defaults to X.", "Required." or
@@ -83,11 +82,12 @@ type Config struct {
 	// TopicRules restricts the topics that the stack file and its included files may declare.
 	TopicRules TopicRules `yaml:"topicRules" json:",omitzero"`
 	// RequireConfirmation makes every change that [expires records](../data.md#changes-that-expire-records) require
-	// `--yes-delete-data`, and makes `ops up` require `--yes` without a terminal. `ops init` and `ops adopt` set it.
-	RequireConfirmation bool `yaml:"requireConfirmation" json:",omitempty"`
-	// Verify makes `pulumi up` stop at a failed preflight check, and end every change with the checks of `ops verify`. It then fails if they
-	// fail or a change was deferred. See [Verify an update](../pulumi.md#verify-an-update).
-	Verify bool `yaml:"verify" json:",omitempty"`
+	// `--yes-delete-data`. Without a terminal, `ops up` then also requires `--yes`, unless all machines are containers.
+	// Defaults to `true`.
+	RequireConfirmation *bool `yaml:"requireConfirmation" json:",omitempty"`
+	// Verify makes `pulumi up` end every change with the checks of `ops verify`. It then fails if they fail or a change
+	// was deferred. See [Verify an update](../pulumi.md#verify-an-update). Defaults to `true`.
+	Verify *bool `yaml:"verify" json:",omitempty"`
 	// HideInventory renames the stack output `cluster` to `__cluster`, so that `pulumi up` does not print its hundreds
 	// of lines. `ops` reads either name. `ops init` and `ops adopt` set it.
 	HideInventory bool `yaml:"hideInventory" json:",omitempty"`
@@ -330,6 +330,9 @@ type Kafka struct {
 	// ACLs. It requires `tls` and a cluster without ZooKeeper. Use `{}` for the default port. If omitted,
 	// anyone who can reach a broker can read and write.
 	Security *Security `yaml:"security" json:",omitempty"`
+	// AllowAnonymous confirms that clients may connect without credentials. Such a cluster needs this key or `plain`,
+	// unless all of its machines are containers. See [Security](../security.md#anonymous-access).
+	AllowAnonymous bool `yaml:"allowAnonymous" json:",omitempty"`
 	// Bind makes the brokers listen on all interfaces. It must be `0.0.0.0` or `::`. It also applies to monitoring,
 	// unless `monitoring.bind` is set. Defaults to each machine's
 	// address.

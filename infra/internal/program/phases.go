@@ -36,7 +36,8 @@ func declarePreflight(d *declare.Declaration) error {
 		hosts = append(hosts, weir.PreflightHostArgs{Machine: pulumi.String(m.Name), Connection: d.Connection(m.Name), Requirements: pulumi.String(text)})
 	}
 	checks, err := weir.NewPreflight(d.Context, d.Name("preflight"), &weir.PreflightArgs{
-		Cluster: pulumi.String(d.Config.Name), Hosts: hosts, Skip: declare.OptionalStrings(d.Config.OS.SkipChecks), Strict: declare.OptionalBool(d.Config.Verify),
+		Cluster: pulumi.String(d.Config.Name), Hosts: hosts, Skip: declare.OptionalStrings(d.Config.OS.SkipChecks),
+		Strict: pulumi.Bool(true),
 	}, d.Options("")...)
 	if err == nil {
 		d.Phases = append(d.Phases, checks.URN())
@@ -58,7 +59,8 @@ func declareRebalance(d *declare.Declaration) error {
 
 // declareVerification also adds the description of the cluster. That does not wait for the last phases, so ops can use it after they have failed.
 func declareVerification(d *declare.Declaration) error {
-	if output(d); !d.Config.Verify {
+	output(d)
+	if !d.Config.Verifies() {
 		return nil
 	}
 	home, _ := os.UserHomeDir() // without one, no path is below it

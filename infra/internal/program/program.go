@@ -15,13 +15,17 @@ import (
 
 // Run declares the resources of the selected stack for the project in root. It validates the entire config
 // first, and declares nothing if there is an error. state is the path of the stack's state file, or "" for the
-// one in the project. without lists the machines to exclude. warn logs the config's warnings, which ops prints itself.
-func Run(ctx *pulumi.Context, root, state string, without []string, warn bool) (*Resources, error) {
+// one in the project. without lists the machines to exclude. review logs the config's warnings and refuses an
+// unsafe config, which ops does itself.
+func Run(ctx *pulumi.Context, root, state string, without []string, review bool) (*Resources, error) {
 	cfg, err := load(ctx, root, state, without)
 	if err != nil {
 		return nil, err
 	}
-	if warn {
+	if review {
+		if err := catalog.Unsafe(cfg).Err(); err != nil {
+			return nil, err
+		}
 		for _, w := range catalog.Warnings(cfg) {
 			_ = ctx.Log.Warn(w.String(), nil) // a lost engine also fails the next registration
 		}

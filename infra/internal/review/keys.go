@@ -14,7 +14,8 @@ import (
 
 // compareKeys returns the differences under weir:cluster.
 func compareKeys(before, after config.Config, machines machineChanges) []Difference {
-	w := walker{rows: catalog.Changes(), defaults: schema.Defaults(), machines: machines, root: after.Root, guardsExpiry: after.RequireConfirmation}
+	w := walker{rows: catalog.Changes(), defaults: schema.Defaults(), machines: machines, root: after.Root}
+	w.guardsExpiry = after.RequiresConfirmation()
 	if after.Kafka != nil {
 		w.kafka = configdef.Of(after.Kafka.Version)
 		w.replicas = min(safeReplicas, len(after.Kafka.Brokers))

@@ -36,8 +36,8 @@ var adoptedOrder = map[string][]string{
 	},
 	"kafka": {
 		"adopt", "mode", "brokers", "controllers", "controllerDataDir", "controllerHeap", "voters", "version",
-		"dataDir", "dataDirs", "port", "listeners", "externalListeners", "secrets", "bind", "chroot", "heap",
-		"jvmOptions", "openFiles", "release", "config", "controllerConfig", "overrides",
+		"dataDir", "dataDirs", "port", "listeners", "externalListeners", "allowAnonymous", "secrets", "bind", "chroot",
+		"heap", "jvmOptions", "openFiles", "release", "config", "controllerConfig", "overrides",
 	},
 	"kafka.externalListeners": {"name", "port", "protocol", "bind", "advertised", "machines"},
 	"kafka.listeners":         {"name", "port", "protocol"},
@@ -50,6 +50,7 @@ var adoptedComments = map[string]string{
 	"zookeeper.config":       existingSettingsComment,
 	"kafka.config":           existingSettingsComment,
 	"kafka.listeners":        "The first listener is the inter-broker listener.",
+	"kafka.allowAnonymous":   "Clients can connect without credentials (see docs/security.md).",
 	"kafka.secrets":          "The values of these settings are stored above as encrypted secrets.",
 	"kafka.controllerConfig": "Settings that differ between the dedicated controllers and the brokers.",
 	"kafka.overrides":        "Brokers whose settings differ from those above.",

@@ -28,6 +28,7 @@ func Others() map[string]string {
 		"Kafka.plain": "true", "Kafka.config": "{queued.max.requests: 400}", "Kafka.adopt": "true", "Kafka.deleteData": "true", "Kafka.receipt": "false", "Kafka.raiseLevels": "true", "Kafka.balanceTraffic": "true", "Kafka.balance": "always", "Kafka.diskReserve": "1g",
 		"Kafka.minHealthySeconds": "30", "Kafka.beforeRestart": "./drain", "Kafka.afterRestart": "./undrain", "Kafka.hookTimeoutSeconds": "60", "Kafka.openFiles": "500000",
 		"Kafka.overrides": "[{machines: [a, c], heap: 400m, dataDirs: [/srv/a, /srv/b], config: {queued.max.requests: 400}}]", "Kafka.rebuildThrottle": "80MiB/s", "Kafka.shutdownTimeoutSeconds": "900", "Kafka.startWaitSeconds": "-1", "Kafka.maxConcurrentRestarts": "2", "Kafka.logLevels": "{root: WARN, kafka.controller: DEBUG}",
+		"Kafka.allowAnonymous": "true",
 
 		"OS.openFiles": "200000", "OS.maxMapCount": "300000", "OS.swappiness": "2", "OS.transparentHugePages": "never", "OS.skipChecks": "[clock]",
 		"Java.install": "false",

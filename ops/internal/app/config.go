@@ -224,6 +224,16 @@ func (a *App) Review(ctx context.Context, s *OpenedStack) error {
 	return s.Resolve(ctx, s.Config.UsedSecrets())
 }
 
+// RefuseUnsafe fails if the stack file has a setting that may be deployed, but must not be applied.
+func (a *App) RefuseUnsafe(s *OpenedStack) error {
+	file := s.Project.StackFile(s.Name)
+	text, _ := os.ReadFile(file) // best effort; only needed for line numbers
+	if err := stack.Located(text, s.Config.Unsafe()).Err(); err != nil {
+		return exit.Usage(fmt.Errorf("%s: %w", Relative(file), err))
+	}
+	return nil
+}
+
 // WarnOfConfig prints a config's warnings with their line numbers in the stack file.
 func (a *App) WarnOfConfig(config stack.Config, file string) {
 	text, _ := os.ReadFile(file) // best effort; only needed for line numbers

@@ -35,7 +35,7 @@ func (k *Consent) DeclaredFlag(c *cobra.Command) {
 
 // ExpiryFlag adds the --yes-delete-data flag, which implies --yes, to a command that changes settings.
 func (k *Consent) ExpiryFlag(c *cobra.Command) {
-	k.DeleteDataFlag(c, "skip the confirmation prompt and let records expire even if the stack sets requireConfirmation")
+	k.DeleteDataFlag(c, "skip the confirmation prompt and let records expire")
 }
 
 // DeleteDataFlag adds the --yes-delete-data flag, which implies --yes. Every command that can delete records accepts it.

@@ -65,6 +65,7 @@ func (a Adopted) kafkaSection() *stack.Kafka {
 		Config:           k.Config,
 		ControllerConfig: k.ControllerConfig,
 	}
+	section.AllowAnonymous = k.AdmitsAnonymous()
 	setNodes(section, k)
 	setListeners(section, k)
 	if dirs := k.Layout.DataDirs(); len(dirs) == 1 {

@@ -8,10 +8,8 @@ import (
 	"net/netip"
 	"os"
 	"reflect"
-	"regexp"
 	"slices"
 
-	"weir/infra/stack"
 	"weir/ops/internal/app"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/subnet"
@@ -119,58 +117,8 @@ func declaredSubnets(p drive.Project, except string) (all []netip.Prefix) {
 	return all
 }
 
-// archivedClasses matches the JVM option for a class data sharing archive, which speeds up startup.
-var archivedClasses = regexp.MustCompile(` -XX:SharedArchiveFile=\S+`)
-
-// addedSettings are the settings that earlier versions did not generate. The first three reduce memory use and startup time in
-// containers: by default, each broker allocates 128 MB for log compaction and loads 100 offsets and transaction state
-// partitions at every start.
-var addedSettings = []string{
-	"log.cleaner.dedupe.buffer.size", "offsets.topic.num.partitions", "transaction.state.log.num.partitions",
-	"replica.fetch.backoff.ms", "replica.fetch.wait.max.ms",
-}
-
-// legacySessionSettings are the settings that earlier versions generated for KRaft brokers.
-var legacySessionSettings = stack.Settings{"broker.heartbeat.interval.ms": "500", "broker.session.timeout.ms": "5000"}
-
-// matchEarlierVersion adjusts a freshly generated config to what an earlier version would have generated, based
-// on the settings present in the existing stack file.
-func matchEarlierVersion(c *stack.Config, existing stack.Kafka, monitoring *stack.Monitoring) {
-	switch {
-	case monitoring == nil:
-		c.Monitoring = nil
-	case c.Monitoring != nil && len(monitoring.Machines) == 0:
-		c.Monitoring = &stack.Monitoring{Prometheus: c.Machines[0].Name}
-	case c.Monitoring != nil && monitoring.Bind == "":
-		c.Monitoring.Bind = ""
-	}
-	if existing.TLS == nil {
-		c.Kafka.TLS = nil
-	}
-	for setting, value := range legacySessionSettings {
-		if existing.Config[setting] == value && c.Kafka.Mode == "kraft" {
-			c.Kafka.Config[setting] = value
-		}
-	}
-	for _, setting := range addedSettings {
-		if _, has := existing.Config[setting]; !has {
-			delete(c.Kafka.Config, setting)
-		}
-	}
-	if len(c.Kafka.Config) == 0 {
-		c.Kafka.Config = nil
-	}
-	if archivedClasses.MatchString(existing.JVMOptions) {
-		return
-	}
-	c.Kafka.JVMOptions = archivedClasses.ReplaceAllString(c.Kafka.JVMOptions, "")
-	if c.ZooKeeper != nil {
-		c.ZooKeeper.JVMOptions = archivedClasses.ReplaceAllString(c.ZooKeeper.JVMOptions, "")
-	}
-}
-
-// IsGenerated reports whether a built-in stack's file is unedited, that is, equivalent to what this or an
-// earlier version generates for any of the candidate subnets.
+// IsGenerated reports whether a built-in stack's file is unedited, that is, equivalent to the one that weir generates
+// for any of the candidate subnets.
 func IsGenerated(p drive.Project, name string) bool {
 	d, ok := Builtin(name)
 	text, err := os.ReadFile(p.StackFile(name))
@@ -180,15 +128,11 @@ func IsGenerated(p drive.Project, name string) bool {
 	existing, err := app.ParseConfig(p, name, text)
 	return err == nil && slices.ContainsFunc(subnet.Choices(d.subnet()), func(subnet netip.Prefix) bool {
 		d.Subnet, d.basePort = subnet, existing.Containers.BasePort
-		d.verify, d.hideInventory = existing.Verify, existing.HideInventory // earlier versions omit these keys
-		return slices.ContainsFunc([]bool{false, true}, func(closed bool) bool {
-			d.LocalWebPage = closed
-			generated, err1 := d.YAML(name)
-			was, err2 := app.ParseConfig(p, name, generated)
-			if err2 == nil && existing.Kafka != nil {
-				matchEarlierVersion(&was, *existing.Kafka, existing.Monitoring)
-			}
-			return err1 == nil && err2 == nil && reflect.DeepEqual(existing, was)
-		})
+		generated, err := d.withSafeguards(name).YAML(name)
+		if err != nil {
+			return false
+		}
+		fresh, err := app.ParseConfig(p, name, generated)
+		return err == nil && reflect.DeepEqual(existing, fresh)
 	})
 }

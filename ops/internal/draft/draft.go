@@ -35,10 +35,8 @@ type Draft struct {
 	// Demo adds a topic, a producer and a calculator. The article's cluster always includes them, and container stacks do
 	// unless NoDemo is set.
 	Demo, NoDemo bool
-	// LocalWebPage keeps the calculator's web page local to its machine, as the first release did.
-	LocalWebPage bool
-	// requireConfirmation, verify and hideInventory set the keys of those names.
-	requireConfirmation, verify, hideInventory bool
+	// hideInventory sets the key of that name.
+	hideInventory bool
 	// basePort is the value of containers.basePort.
 	basePort int
 	// diskReserve is the value of kafka.diskReserve in a new cluster, or "" to omit it.
@@ -92,10 +90,12 @@ func (d Draft) YAML(name string) ([]byte, error) {
 	existing := d.Adopted != nil || d.Recovered != nil
 	var b bytes.Buffer
 	err = draftTemplate.Execute(&b, map[string]any{
-		"Stack": name, "Name": d.name(name), "Machines": machines, "SSH": d.SSH, "Own": d.Containers == 0, "There": existing, "Sections": sections, "Verify": d.verify, "RequireConfirmation": d.requireConfirmation,
+		"Stack": name, "Name": d.name(name), "Machines": machines, "SSH": d.SSH, "Own": d.Containers == 0,
+		"There": existing, "Sections": sections,
 		"DiskReserve": d.diskReserve, "Article": d.Article, "KRaft": d.KRaft, "Presets": d.presets(names, existing), "Controllers": controllers(names), "Demo": !existing && (d.Demo || d.Article || d.Containers > 0 && !d.NoDemo),
 		"Containers": d.containers(), "Published": d.basePort != 0, "HideInventory": d.hideInventory,
-		"Page": d.Containers > 0 && !d.LocalWebPage, "First": machines[0].Name, "Second": machines[min(1, len(machines)-1)].Name, "Third": machines[min(2, len(machines)-1)].Name,
+		"Page": d.Containers > 0, "First": machines[0].Name,
+		"Second": machines[min(1, len(machines)-1)].Name, "Third": machines[min(2, len(machines)-1)].Name,
 	})
 	return b.Bytes(), err
 }
@@ -179,6 +179,10 @@ config:
       diskReserve: {{.}}
 {{- end}}
 {{- end -}}
+{{define "anonymous"}}
+      # Anyone who can reach a broker can read and write (see docs/security.md).
+      allowAnonymous: true
+{{- end -}}
 {{define "published" -}}
 {{if .}}
       # This host has no route to the containers, so clients connect to ports on 127.0.0.1.
@@ -203,12 +207,6 @@ log.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 3, transa
 {{- end -}}
 # Configuration of stack {{.Stack}}. After editing it, run ` + "`ops preview --stack {{.Stack}}`" + `
 {{template "reach" .}}
-{{- if .RequireConfirmation}}    # Scripts must pass --yes to change the cluster, and --yes-delete-data to expire records.
-    requireConfirmation: true
-{{end}}
-{{- if .Verify}}    # pulumi up ends each change with the checks of ops verify.
-    verify: true
-{{end}}
 {{- if .HideInventory}}    hideInventory: true
 {{end}}
 {{- if .There}}{{.Sections}}{{else if .Article}}    # An exact reproduction of the article's cluster, with the same software, user, paths and
@@ -247,12 +245,13 @@ log.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 3, transa
       {{- if and .Own (not .Presets.Unauthenticated)}}
       # Clients must authenticate. Declare their ACLs under users (see docs/users.md).
       security: {}
+      {{- else if .Own}}{{template "anonymous"}}
       {{- end}}
       {{- template "published" .Published}}
       {{- template "reserve" .DiskReserve}}
       {{- template "tuning" .Own}}
 {{else if .Own}}    zookeeper: {}
-    kafka:{{template "reserve" .DiskReserve}}{{template "tuning" .Own}}
+    kafka:{{template "anonymous"}}{{template "reserve" .DiskReserve}}{{template "tuning" .Own}}
 {{else}}    # Tuned for low memory use and fast startup. Remove jvmOptions before benchmarking.
     zookeeper: {heap: 256m, jvmOptions: "-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:SharedArchiveFile=/var/cache/weir/kafka-3.9.2.jsa"}
     kafka:

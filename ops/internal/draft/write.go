@@ -75,9 +75,7 @@ func Restore(ctx context.Context, a *app.App, p drive.Project) (written bool, er
 func (d Draft) withSafeguards(name string) Draft {
 	_, builtin := Builtin(name)
 	disposable := builtin && d.Containers > 0
-	d.verify = d.Recovered == nil // a recovered stack may have scripts that predate these keys
-	d.hideInventory = d.Recovered == nil
-	d.requireConfirmation = d.verify && !disposable
+	d.hideInventory = d.Recovered == nil // a recovered stack may have scripts that read the output
 	switch {
 	case d.Containers == 0:
 		d.diskReserve = "1g" // a segment of the default size, which is the most that ops disk free copies at a time

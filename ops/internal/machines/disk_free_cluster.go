@@ -188,7 +188,7 @@ func preventRefill(c inventory.Cluster, r trim.Request) string {
 		suffix = fmt.Sprintf("; retention deletes only whole segments, so also lower segment.bytes to %d%s", segment, manual)
 	}
 	consent := ""
-	if c.RequireConfirmation { // each replica has kept at least r.Keep, so the limit expires records
+	if c.RequiresConfirmation() { // each replica has kept at least r.Keep, so the limit expires records
 		consent = " --yes-delete-data"
 	}
 	switch {

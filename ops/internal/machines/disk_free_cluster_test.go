@@ -31,7 +31,7 @@ func TestPreventRefill_IncludesRequiredConsent(t *testing.T) {
 		{"declared", true, "`ops up --yes-delete-data`"},
 		{"declared", false, "`ops up`"},
 	} {
-		cluster := inventory.Cluster{RequireConfirmation: c.strict, Topics: []inventory.Topic{{Name: "declared"}}}
+		cluster := inventory.Cluster{RequireConfirmation: &c.strict, Topics: []inventory.Topic{{Name: "declared"}}}
 		if got := preventRefill(cluster, trim.Request{Topic: c.topic, Keep: 1024}); !strings.Contains(got, c.want) {
 			t.Errorf("%+v: got %q", c, got)
 		}

@@ -14,8 +14,8 @@ import (
 )
 
 // OpenClient connects to any Kafka cluster with an application's credentials, and describes it from the first bootstrap server
-// that responds. The session's Cluster declares no machines or topics, and names each broker by its advertised address. It
-// sets RequireConfirmation, because the stack may. The caller must call Close.
+// that responds. The session's Cluster declares no machines or topics, and names each broker by its advertised address.
+// The caller must call Close.
 func OpenClient(ctx context.Context, bootstrap []string, id login.Identity) (*Session, error) {
 	s := &Session{identity: &id, routes: new(remote.Routes)}
 	s.opts = Options{Network: new(network.Network), Direct: &net.Dialer{}}
@@ -24,7 +24,7 @@ func OpenClient(ctx context.Context, bootstrap []string, id login.Identity) (*Se
 		return nil, err
 	}
 	s.ctx, s.cancel = context.WithCancel(context.WithoutCancel(ctx))
-	s.Cluster = inventory.Cluster{Name: k.ClusterID, Kafka: k, RequireConfirmation: true}
+	s.Cluster = inventory.Cluster{Name: k.ClusterID, Kafka: k}
 	return s, nil
 }
 

@@ -123,6 +123,8 @@ func (f stackFile) String() string {
 	}
 	if f.security {
 		kafka["security"] = object{}
+	} else {
+		kafka["allowAnonymous"] = true
 	}
 	if f.security && f.oauth {
 		kafka["security"] = object{"oauth": object{"issuer": "https://idp.example", "jwksUrl": "https://idp.example/keys", "audience": "kafka"}}

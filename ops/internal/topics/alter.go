@@ -138,7 +138,7 @@ func (a commands) alterTopic(ctx context.Context, s *opsconn.Session, k *app.Con
 		if restoresCompaction(name, change) {
 			return nil, nil
 		}
-		return expiry.OfTopic(ctx, admin, current, want.Config, s.Cluster.RequireConfirmation)
+		return expiry.OfTopic(ctx, admin, current, want.Config, s.Cluster.RequiresConfirmation())
 	}
 	return a.changeSettings(ctx, k, "alter topic "+name, predict, func() error {
 		if err := admin.Change(ctx, name, change); err != nil {

@@ -31,11 +31,7 @@ func (a commands) changeSettings(ctx context.Context, k *app.Consent, what strin
 			}
 		}
 		if refused {
-			reason := "requireConfirmation is set"
-			if a.IsClient() {
-				reason = "the stack may set requireConfirmation"
-			}
-			return hint.Wrap(errors.New("no changes were made: the change expires records, and "+reason),
+			return hint.Wrap(errors.New("no changes were made: the change expires records"),
 				"choose settings that keep the records, or add --yes-delete-data to let them expire")
 		}
 		return err
@@ -63,7 +59,8 @@ func brokerExpiries(ctx context.Context, s *opsconn.Session, v cluster.View, tar
 		return nil, err
 	}
 	defer admin.Close()
-	c := expiry.BrokerChange{Strict: s.Cluster.RequireConfirmation, Edit: func(_ int32, next *cluster.SettingSources) {
+	strict := s.Cluster.RequiresConfirmation()
+	c := expiry.BrokerChange{Strict: strict, Edit: func(_ int32, next *cluster.SettingSources) {
 		settings := next.PerBroker
 		if target.Name == "" {
 			settings = next.ClusterWide

@@ -14,7 +14,6 @@ import (
 )
 
 // confirmChanges shows a summary of the plan, and prompts before changing machines that weir did not create.
-// Without a terminal, it warns and continues unless requireConfirmation is set, because scripts that predate the prompt rely on that.
 func (a commands) confirmChanges(s *app.OpenedStack, confirmed bool, d plan.Document, progress *ui.Progress) error {
 	if !d.Changes { // only the stored state differs
 		return nil
@@ -32,8 +31,7 @@ func (a commands) confirmChanges(s *app.OpenedStack, confirmed bool, d plan.Docu
 	case confirmed || !s.HasExistingMachines():
 		return nil
 	case !a.Console.Interactive:
-		a.Console.Warn("applying changes without confirmation because stdin is not a terminal; pass --yes to suppress this warning")
-		return nil
+		return nil // the stack has requireConfirmation: false
 	}
 	a.Console.Note("to see every step and file diff, run " + previewCommandOf(s))
 	yes, err := progress.Confirm(fmt.Sprintf("Apply these changes to stack %s?", s.Name))
@@ -48,10 +46,11 @@ func (a commands) confirmChanges(s *app.OpenedStack, confirmed bool, d plan.Docu
 
 // refuseUnattended returns an error if the stack file requires a confirmation and the user cannot be prompted.
 func (a commands) refuseUnattended(s *app.OpenedStack, confirmed bool) error {
-	if confirmed || a.Console.Interactive || !s.Config.RequireConfirmation {
+	if confirmed || a.Console.Interactive || !s.HasExistingMachines() || !s.Config.RequiresConfirmation() {
 		return nil
 	}
-	return exit.Usage(hint.Wrap(errors.New("no changes were made: requireConfirmation is set, but stdin is not a terminal"),
+	refusal := errors.New("no changes were made: the plan needs confirmation, but stdin is not a terminal")
+	return exit.Usage(hint.Wrap(refusal,
 		"review the plan with %s, then pass --yes to confirm", previewCommandOf(s)))
 }
 

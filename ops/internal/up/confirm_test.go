@@ -141,18 +141,25 @@ func TestConfirmFinal_RequiresTypingFinalize_WithPulumi(t *testing.T) {
 
 func TestConfirmChanges_WithoutTerminal(t *testing.T) {
 	for name, c := range map[string]struct {
-		required, yes, needsConsent, deleteData bool
-		refusal                                 string
+		optedOut, container, yes, needsConsent, deleteData bool
+		refusal                                            string
 	}{
-		"existing stack":       {},
-		"new stack":            {required: true, refusal: "pass --yes"},
-		"new stack with --yes": {required: true, yes: true},
-		"expiry with --yes":    {yes: true, needsConsent: true, refusal: "--yes-delete-data"},
-		"expiry with consent":  {yes: true, needsConsent: true, deleteData: true},
+		"default":                    {refusal: "pass --yes"},
+		"--yes":                      {yes: true},
+		"requireConfirmation: false": {optedOut: true},
+		"container":                  {container: true},
+		"expiry in a container":      {container: true, needsConsent: true, refusal: "--yes-delete-data"},
+		"expiry with --yes":          {yes: true, needsConsent: true, refusal: "--yes-delete-data"},
+		"expiry with consent":        {yes: true, needsConsent: true, deleteData: true},
 	} {
 		a, stderr := apptest.WithInput("")
+		a.Console.Interactive = false
 		s := stackWithMachine(t, drive.Project{Root: t.TempDir()}, "{name: a, address: 127.0.0.1}", new(bool))
-		a.Console.Interactive, s.Config.RequireConfirmation, s.Options.ExpireRecords = false, c.required, expiry.ConsentToAll(c.deleteData)
+		s.Config.Machines[0].Container = c.container
+		s.Options.ExpireRecords = expiry.ConsentToAll(c.deleteData)
+		if c.optedOut {
+			s.Config.RequireConfirmation = new(false)
+		}
 		d := plan.Document{Changes: true, Expiries: []expiry.Expiry{{Topic: "t", Records: 1, TotalRecords: 2, NeedsConsent: c.needsConsent}}}
 		if err := (commands{a}).confirmChanges(s, c.yes, d, nil); (err == nil) != (c.refusal == "") || !strings.Contains(fmt.Sprint(err), c.refusal) {
 			t.Errorf("%s: got %v, want %q", name, err, c.refusal)

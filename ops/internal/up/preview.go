@@ -49,6 +49,9 @@ Use -o markdown to format the plan, including any error, as a GitHub or GitLab c
 			if err != nil {
 				return err
 			}
+			if err := a.RefuseUnsafe(s); err != nil {
+				return err
+			}
 			if err := a.Review(c.Context(), s); err != nil {
 				return err
 			}

@@ -32,6 +32,9 @@ func With(ctx context.Context, a *app.App, confirmed bool, more func(*drive.Opti
 	}
 	if edits := c.UnappliedEdits(ctx); len(edits) > 0 {
 		c.Console.Warn(app.DescribeEdits(edits) + "; this command applies them too")
+		if err := c.RefuseUnsafe(s); err != nil {
+			return err
+		}
 	}
 	return c.LogEngineRun(ctx, s.With(more), func(stack *drive.Stack) error {
 		return c.up(ctx, s.Using(stack), confirmed, false)
@@ -49,12 +52,11 @@ func (a commands) upCommand() *cobra.Command {
 can interrupt the command and run it again at any time.
 
 The command first shows a summary of the changes and the restart order, and prompts for confirmation
-before changing your own machines. Without a terminal, it requires --yes if the stack file sets
-requireConfirmation, and otherwise prints a warning and continues. There is no prompt for containers
-on this host.
+before changing your own machines. Without a terminal, it requires --yes. Containers on this host
+need neither.
 
-A change that expires records requires --yes-delete-data if it resets settings that were made outside
-the stack file, if the topic is adopted, or if requireConfirmation is set.
+A change that expires records requires --yes-delete-data. With requireConfirmation: false, that
+applies only if it resets settings that were made outside the stack file, or if the topic is adopted.
 
 Preflight checks run before any change. If one machine fails them, no machine is changed. You are
 also prompted to confirm the host keys of new machines.
@@ -77,6 +79,9 @@ to finalize the upgrade.`,
 			}
 			s, err := a.open(c.Context())
 			if err != nil {
+				return err
+			}
+			if err := a.RefuseUnsafe(s); err != nil {
 				return err
 			}
 			if claim {
@@ -122,6 +127,9 @@ func TakeOver(ctx context.Context, shared *app.App, yes bool, found func()) erro
 	a := commands{shared}
 	s, err := a.Open(ctx)
 	if err != nil {
+		return err
+	}
+	if err := a.RefuseUnsafe(s); err != nil {
 		return err
 	}
 	if err := a.Review(ctx, s); err != nil {

@@ -5,6 +5,7 @@
 package listener
 
 import (
+	"cmp"
 	"strings"
 )
 
@@ -47,6 +48,12 @@ func (l Listener) Encrypted() bool { return l.Protocol == SSL || l.Protocol == S
 
 // SASL reports whether the listener uses SASL.
 func (l Listener) SASL() bool { return strings.HasPrefix(l.Protocol, "SASL_") }
+
+// Authenticates reports whether a server with these settings rejects a client without credentials on the listener.
+func (l Listener) Authenticates(settings map[string]string) bool {
+	clientAuth := cmp.Or(settings[l.Prefix()+"ssl.client.auth"], settings["ssl.client.auth"])
+	return l.SASL() || (l.Encrypted() && strings.EqualFold(strings.TrimSpace(clientAuth), "required"))
+}
 
 // Prefix starts the settings that apply only to this listener.
 func (l Listener) Prefix() string { return "listener.name." + strings.ToLower(l.Name) + "." }

@@ -30,9 +30,10 @@ func declareBrokers(d *declare.Declaration) (err error) {
 	args := &weir.KafkaArgs{
 		Cluster: pulumi.String(s.Cluster), Brokers: brokers, Port: pulumi.Int(s.BaseListener().Port), Bind: declare.OptionalString(s.Brokers[0].Bind),
 		Release: d.Release(), DeleteData: pulumi.Bool(d.DeleteData()), Receipt: receipt(d), Overrides: overridesInput(s.Overrides),
-		Plugins: declare.Plugins(s.Plugins), RequireConfirmation: declare.OptionalBool(d.Config.RequireConfirmation), TopicMinInsyncReplicas: topicMinISR(d),
+		Plugins: declare.Plugins(s.Plugins), TopicMinInsyncReplicas: topicMinISR(d),
 		Balance: declare.OptionalString(d.Config.Kafka.Balance), BalanceTraffic: declare.OptionalBool(d.Config.Kafka.BalanceTraffic),
 	}
+	args.RequireConfirmation = pulumi.BoolPtrFromPtr(d.Config.RequireConfirmation)
 	if len(controllers) > 0 {
 		args.Controllers = controllers
 	} else { // leave these inputs unset, so that existing stacks see no diff

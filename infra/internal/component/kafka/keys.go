@@ -43,6 +43,7 @@ func (Component) Keys() []config.Key {
 			Note: "two rolling restarts add the secured listeners. Once no client uses the unauthenticated ones, " +
 				"the next `ops up` disables them in a third. Removing the section also takes three restarts. See " +
 				"[Secure a running cluster](../clients.md#secure-a-running-cluster)"},
+		{Name: "Kafka.allowAnonymous", How: config.Live, Risks: config.Access, Note: "nothing changes in the cluster"},
 		{Name: "Kafka.bind", How: config.Rolls, Risks: config.Access},
 		{Name: "Kafka.chroot", How: config.Refused, Risks: config.Data,
 			Note: "create a new cluster with the new path and [mirror the topics](../mirrors.md) to it"},

@@ -25,6 +25,7 @@ func (Component) Discover(r *survey.Survey) (complete func()) {
 	brokerIDs, controllerIDs := map[string]int32{}, map[string]int32{} // keyed by machine name
 	releases := map[string]bool{}
 	var overrides []kafka.Override
+	var anonymous bool
 	for _, name := range r.MachinesWith(kafka.Component) {
 		m := r.Remains[name]
 		if s, controllerOnly, ok := kafka.ReadController(m.Texts); ok {
@@ -45,6 +46,7 @@ func (Component) Discover(r *survey.Survey) (complete func()) {
 		k := config.Kafka{Port: s.BaseListener().Port}
 		carry.Copy(&k, s)
 		recoverListeners(&k, s)
+		anonymous = anonymous || s.AdmitsAnonymous()
 		for _, o := range s.Overrides {
 			o.Machines = []string{name}
 			overrides = append(overrides, o)
@@ -81,6 +83,7 @@ func (Component) Discover(r *survey.Survey) (complete func()) {
 		security := survey.OmitDefaults(*k.Security, config.Security{Port: kafka.DefaultPasswordsPort})
 		k.Security = &security
 	}
+	k.AllowAnonymous = anonymous && !k.Plain
 	r.WithoutSecrets("kafka.config", k.Config)
 	k.Overrides = recoveredOverrides(overrides)
 	brokers := r.List("the list of brokers", names, lists)

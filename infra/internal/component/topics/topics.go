@@ -35,7 +35,7 @@ func (Component) Settings(c config.Config) map[string]component.Settings {
 
 // Describe adds the topics to the inventory.
 func (Component) Describe(c config.Config, _ string, inv *inventory.Cluster) {
-	inv.RequireConfirmation = c.RequireConfirmation
+	inv.RequireConfirmation = new(c.RequiresConfirmation())
 	for _, t := range c.Topics {
 		var topic inventory.Topic
 		carry.Copy(&topic, t)
@@ -56,7 +56,7 @@ func declareTopics(d *declare.Declaration) error {
 		args := &weir.TopicArgs{
 			Brokers: d.TopicBrokerRefs(int(t.ReplicationFactor)), KafkaVersion: pulumi.String(d.Config.Kafka.Version), Zookeeper: registry(d),
 			Chroot: declare.OptionalString(d.Config.Kafka.Chroot), DeleteData: pulumi.Bool(t.DeleteData),
-			RequireConfirmation: declare.OptionalBool(d.Config.RequireConfirmation),
+			RequireConfirmation: pulumi.BoolPtrFromPtr(d.Config.RequireConfirmation),
 		}
 		carry.Copy(args, t)
 		if t.ImpliedBy != "" {

@@ -87,6 +87,9 @@ func Run(ctx context.Context, p drive.Project, name, against string) (Document, 
 		others, _ := p.Declared(name)
 		return d, exit.Usage(hint.Wrap(fmt.Errorf("stack %s has no stack file (%s)%s", name, file, others), "select a stack with --stack"))
 	}
+	if err == nil {
+		err = stack.Located(now.File, now.Config.Unsafe()).Err()
+	}
 	if invalid, ok := errors.AsType[*problem.Error](err); ok {
 		d.Problems = problems(file, invalid.Problems)
 	}

@@ -115,6 +115,7 @@ func small(o keeper.Options) declaration {
 	if archive := classArchive(o.Version); archive != "" {
 		java += " -XX:SharedArchiveFile=/var/cache/weir/" + archive
 	}
+	d.Verify = new(false) // only the Pulumi CLI would run that phase
 	d.Kafka = &stack.Kafka{Version: o.Version, Mode: string(kafka.KRaft), Receipt: new(false), Heap: "384m", JVMOptions: java, Config: stack.Settings{
 		"auto.create.topics.enable": "true", "group.initial.rebalance.delay.ms": "0", "log.cleaner.dedupe.buffer.size": "4194304",
 		"offsets.topic.num.partitions": "3", "transaction.state.log.num.partitions": "3", "share.coordinator.state.topic.num.partitions": "3",

@@ -135,7 +135,7 @@ func (c Consent) Check(all []Expiry) error {
 	if err := Refusal(all); err != nil || len(missing) == 0 {
 		return err
 	}
-	text := "the update expires records, and requireConfirmation is set"
+	text := "the update expires records"
 	if slices.ContainsFunc(missing, func(e Expiry) bool { return e.Unwritten }) {
 		text = "the update expires records by resetting settings that were made outside the stack file"
 	} else if slices.ContainsFunc(missing, func(e Expiry) bool { return e.Adopted }) {

@@ -22,6 +22,7 @@ type description struct {
 	Machines                               int
 	Cluster                                map[string]any
 	OwnProvider, DeleteBeforeReplace, Hold bool
+	OmitInstanceIDs                        bool
 }
 
 func main() {
@@ -73,7 +74,11 @@ func (d description) declare(ctx *pulumi.Context) error {
 		}); err != nil {
 			return err
 		}
-		machines = append(machines, pulumi.Map{"name": pulumi.String(name), "address": vm.Ip, "instanceId": vm.InstanceId, "hostKey": vm.HostKey})
+		machine := pulumi.Map{"name": pulumi.String(name), "address": vm.Ip, "hostKey": vm.HostKey}
+		if !d.OmitInstanceIDs {
+			machine["instanceId"] = vm.InstanceId
+		}
+		machines = append(machines, machine)
 	}
 	inputs["machines"], inputs["ssh"] = machines, pulumi.Map{"privateKeyFile": vm.PrivateKeyFile}
 	var cluster weir.Cluster
