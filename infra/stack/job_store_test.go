@@ -12,8 +12,8 @@ import (
 func TestJobs_DatabasePasswordAndInstances(t *testing.T) {
 	const plain = "postgres://u@db/f"
 	for _, c := range []struct {
-		first, second  string
-		valid, warning bool
+		first, second string
+		valid, unsafe bool
 	}{
 		{plain, plain, true, false},
 		{"postgres://u:made-up@db/f", "postgres://u:made-up@db/f", true, true},
@@ -32,8 +32,9 @@ jobs: [{name: c, kind: popularity, machine: a, topic: t, args: {store: %q}}, {na
 		if err != nil {
 			continue
 		}
-		if got := fmt.Sprint(config.Warnings()); strings.Contains(got, "ops secret set job.d") != c.warning || strings.Contains(got, "made-up") {
-			t.Errorf("%+v: got %s, want a warning without the password: %t", c, got, c.warning)
+		got := fmt.Sprint(config.Unsafe())
+		if strings.Contains(got, "ops secret set job.d") != c.unsafe || strings.Contains(got, "made-up") {
+			t.Errorf("%+v: got %s, want a refusal without the password: %t", c, got, c.unsafe)
 		}
 		if got := config.UsedSecrets(); !slices.Contains(got, "job.d") {
 			t.Errorf("got the secrets %q, want job.d", got)

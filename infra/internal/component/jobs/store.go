@@ -42,17 +42,17 @@ func areInstances(a, b config.Job) bool {
 	return a.Kind == config.Popularity && b.Kind == a.Kind && usesDatabase(a) && a.Args[storeFlag] == b.Args[storeFlag] && distinct
 }
 
-// passwordWarnings warns about database URLs that contain a password.
-func passwordWarnings(c config.Config) (warnings problem.List) {
+// exposedPasswords reports the database URLs that contain a password.
+func exposedPasswords(c config.Config) (problems problem.List) {
 	for i, j := range c.Jobs {
 		u, err := url.Parse(j.Args[storeFlag])
 		if err != nil || !usesDatabase(j) {
 			continue
 		}
 		if _, set := u.User.Password(); set || u.Query().Has("password") {
-			warnings.Add(fmt.Sprintf("jobs[%d].args.store", i),
+			problems.Add(fmt.Sprintf("jobs[%d].args.store", i),
 				"contains a password, which the run log and every user of the machine can read; remove it, and run `ops secret set %s%s`", secretPrefix, j.Name)
 		}
 	}
-	return warnings
+	return problems
 }

@@ -94,7 +94,7 @@ func addOutputTopics(c *validate.Checker, path string, j config.Job) {
 
 // Warn warns about jobs that their topics would reject, and about exposed passwords.
 func (Component) Warn(c config.Config, w *component.Warnings) {
-	w.Permissions = append(w.Permissions, passwordWarnings(c)...)
+	w.Unsafe = append(w.Unsafe, exposedPasswords(c)...)
 	if c.Kafka != nil {
 		w.Brokers = append(w.Brokers, compactedTopicWarnings(c)...)
 	}
