@@ -97,7 +97,7 @@ config:
 	}
 	for wrong, wantErr := range map[string]string{
 		strings.Replace(file, "partitions: 12", "partition: 12", 1): "line 9: topics[1].partition: unknown key; did you mean partitions?",
-		strings.Replace(file, "<<: *t, name", "<<: 5, name", 1):     "map merge requires map or sequence of maps as the value",
+		strings.Replace(file, "<<: *t, name", "<<: 5, name", 1):     "line 10: << requires a mapping",
 	} {
 		if _, err := stack.ParseFile(source("demo"), []byte(wrong)); err == nil || !strings.Contains(err.Error(), wantErr) {
 			t.Errorf("got %v, want %s", err, wantErr)

@@ -233,6 +233,8 @@ func FuzzParse(f *testing.F) {
 		f.Add(text)
 	}
 	f.Add([]byte("config: {weir:cluster: &a {machines: [*a], ssh: *a}}"))
+	f.Add([]byte("config: {weir:cluster: {topics: [&t {name: a, <<: [*t, *t, *t, *t]}]}}"))
+	f.Add([]byte("a: &a {partitions: 1}\nb: &b {<<: [*a, *a]}\nconfig: {weir:cluster: {topics: [{<<: [*b, *b]}]}}"))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		c, err := stack.ParseFile(source("fuzz"), text)
 		if err != nil {

@@ -39,6 +39,9 @@ func UnknownKeys(keys ...string) problem.List { return parse.UnknownKeys(keys...
 // Located returns a copy of the problems with their line numbers in the Pulumi.<stack>.yaml filled in.
 func Located(file []byte, found problem.List) problem.List { return stackfile.Located(file, found) }
 
+// ReadFile returns the content of a stack file. The error is a *problem.Error if the file is too large.
+func ReadFile(path string) ([]byte, error) { return stackfile.Read(path) }
+
 // Readable reports whether a file can be opened.
 func Readable(path string) bool { return config.Readable(path) }
 

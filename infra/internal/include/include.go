@@ -43,7 +43,7 @@ func Merge(cluster *yaml.Node, stackFile string, read Reader) (*yaml.Node, []con
 // file that includes nothing or cannot be parsed is returned unchanged. The entries are not validated.
 func Flatten(file []byte, read Reader) ([]byte, []config.IncludedFile, error) {
 	var doc yaml.Node
-	if yaml.Unmarshal(file, &doc) != nil || len(doc.Content) == 0 || !Listed(clusterOf(doc.Content[0])) {
+	if stackfile.Unmarshal(file, &doc) != nil || len(doc.Content) == 0 || !Listed(clusterOf(doc.Content[0])) {
 		return file, nil, nil
 	}
 	m := merger{read: read}
@@ -176,7 +176,8 @@ func (m *merger) merge(cluster *yaml.Node) {
 			p.File = name
 			m.problems = append(m.problems, p)
 		}
-		if m.files = append(m.files, file); m.values > maxValues {
+		m.files = append(m.files, file)
+		if m.budget.Exhausted() {
 			return
 		}
 	}

@@ -23,7 +23,7 @@ import (
 const (
 	// MaxFiles limits the number of included files.
 	MaxFiles = 200
-	// MaxBytes limits the total size of the included files. It is enough for more than 30,000 topics.
+	// MaxBytes limits the total size of the included files.
 	MaxBytes = 4 << 20
 )
 

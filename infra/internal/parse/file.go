@@ -1,6 +1,7 @@
 package parse
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -34,7 +35,10 @@ func parseFile(src config.Source, file []byte) (config.Config, problem.List) {
 	var doc struct {
 		Config yaml.Node `yaml:"config"`
 	}
-	if err := yaml.Unmarshal(file, &doc); err != nil {
+	if err := stackfile.Unmarshal(file, &doc); err != nil {
+		if tooLarge, ok := errors.AsType[*problem.Error](err); ok {
+			return config.Config{}, tooLarge.Problems
+		}
 		problems.Add("", "cannot parse Pulumi.%s.yaml: %s", src.Stack, stackfile.ExplainSyntaxError(file, err.Error()))
 		return config.Config{}, append(problems, stackfile.CharacterProblems(file, true)...)
 	}

@@ -12,6 +12,7 @@ import (
 	"weir/infra/internal/catalog"
 	"weir/infra/internal/config"
 	"weir/infra/internal/include"
+	"weir/infra/internal/stackfile"
 	"weir/infra/internal/validate"
 	"weir/provision/problem"
 )
@@ -31,7 +32,7 @@ func parse(src config.Source) (config.Config, problem.List) {
 		return config.Config{}, problems
 	}
 	var node yaml.Node
-	if err := yaml.Unmarshal(src.Cluster, &node); err != nil {
+	if err := stackfile.Unmarshal(src.Cluster, &node); err != nil {
 		problems.Add("weir:cluster", "cannot be parsed: %v", err)
 		return config.Config{}, problems
 	}

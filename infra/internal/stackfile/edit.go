@@ -159,7 +159,7 @@ func WithoutCluster(file []byte) (lines []byte, declared bool, err error) {
 	if conflict := Conflicts(file).Err(); conflict != nil {
 		return nil, false, conflict
 	}
-	if err := yaml.Unmarshal(file, &doc); err != nil {
+	if err := Unmarshal(file, &doc); err != nil {
 		return nil, false, errors.Join(err, CharacterProblems(file, true).Err())
 	}
 	section := doc["config"]

@@ -59,7 +59,7 @@ func clusterIn(file []byte) (cluster *yaml.Node, err error) {
 	var doc struct {
 		Config yaml.Node `yaml:"config"`
 	}
-	err = yaml.Unmarshal(file, &doc)
+	err = Unmarshal(file, &doc)
 	for key, value := range ConfigPairs(&doc.Config) {
 		if key == config.KeyCluster {
 			cluster = value

@@ -18,6 +18,7 @@ import (
 	"weir/ops/internal/exit"
 	"weir/ops/internal/topics/traffic"
 	"weir/provision/message/hint"
+	"weir/provision/problem"
 	"weir/provision/remote"
 	"weir/provision/remote/timeout"
 )
@@ -41,7 +42,7 @@ func (a *App) Open(ctx context.Context) (*OpenedStack, error) {
 	if err != nil {
 		return nil, err
 	}
-	config, err := a.ReadConfig(p)
+	config, err := Interruptible(ctx, func() (stack.Config, error) { return a.ReadConfig(p) })
 	if err != nil {
 		return nil, err
 	}
@@ -90,10 +91,13 @@ func (a *App) ReadConfig(p drive.Project) (stack.Config, error) {
 		return stack.Config{}, exit.Usage(err)
 	}
 	file := p.StackFile(a.Stack)
-	text, err := os.ReadFile(file)
+	text, err := p.ReadStackFile(a.Stack)
 	if errors.Is(err, fs.ErrNotExist) {
 		others, _ := p.Declared(a.Stack)
 		return stack.Config{}, exit.Usage(hint.Wrap(fmt.Errorf("stack %s has no stack file (%s)%s", a.Stack, file, others), "%s", p.WriteFile(a.Stack)))
+	}
+	if _, tooLarge := errors.AsType[*problem.Error](err); tooLarge {
+		return stack.Config{}, exit.Usage(fmt.Errorf("%s: %w", file, err))
 	}
 	if err != nil {
 		return stack.Config{}, err
@@ -134,7 +138,7 @@ func (a *App) ConfigWithoutKeys(ctx context.Context, p drive.Project) (stack.Con
 	if declaredErr == nil || a.SelectsClusterResource() {
 		return config, declaredErr
 	}
-	text, err := os.ReadFile(p.StackFile(a.Stack))
+	text, err := p.ReadStackFile(a.Stack)
 	if err != nil {
 		return config, declaredErr
 	}
@@ -165,7 +169,7 @@ func (a *App) readUnpinned(p drive.Project) (config stack.Config, err error) {
 	if err := p.CheckStackFileCluster(a.Stack); err != nil {
 		return config, err
 	}
-	text, err := os.ReadFile(p.StackFile(a.Stack))
+	text, err := p.ReadStackFile(a.Stack)
 	if err != nil {
 		return config, err
 	}
@@ -175,7 +179,7 @@ func (a *App) readUnpinned(p drive.Project) (config stack.Config, err error) {
 // Unconfirmed returns the machines whose host keys have not been confirmed yet, with the credentials for their jump
 // hosts. It returns nil if the config is invalid; [App.ReadConfig] reports the error.
 func (a *App) Unconfirmed(ctx context.Context, p drive.Project) ([]remote.Host, error) {
-	config, err := a.readUnpinned(p)
+	config, err := Interruptible(ctx, func() (stack.Config, error) { return a.readUnpinned(p) })
 	if err != nil {
 		return nil, nil
 	}

@@ -102,7 +102,7 @@ func chooseSubnet(a *app.App, p drive.Project, name string, d *Draft) error {
 // declaredSubnets returns the container subnets declared in the project's other stack files.
 func declaredSubnets(p drive.Project, except string) (all []netip.Prefix) {
 	for _, name := range p.Stacks() {
-		text, err := os.ReadFile(p.StackFile(name))
+		text, err := p.ReadStackFile(name)
 		if name == except || err != nil {
 			continue
 		}
@@ -121,7 +121,7 @@ func declaredSubnets(p drive.Project, except string) (all []netip.Prefix) {
 // for any of the candidate subnets.
 func IsGenerated(p drive.Project, name string) bool {
 	d, ok := Builtin(name)
-	text, err := os.ReadFile(p.StackFile(name))
+	text, err := p.ReadStackFile(name)
 	if err != nil || !ok {
 		return false
 	}

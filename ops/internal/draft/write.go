@@ -27,7 +27,7 @@ func exists(path string) bool {
 // WithoutCluster returns the lines of a stack file other than weir:cluster, such as secrets, and reports whether the
 // file declares a cluster.
 func WithoutCluster(file string) (lines []byte, declared bool, err error) {
-	text, err := os.ReadFile(file)
+	text, err := stack.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, false, nil
 	}

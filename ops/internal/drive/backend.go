@@ -38,7 +38,7 @@ func (p Project) sharedURL(stack string) string {
 	if p.Environment.Backend == "" {
 		return p.loginURL(stack)
 	}
-	text, _ := os.ReadFile(p.StackFile(stack)) // a stack without a file has no state to store yet
+	text, _ := p.ReadStackFile(stack) // a stack without a file has no state to store yet
 	if hasContainers.Match(text) {
 		return ""
 	}

@@ -44,7 +44,10 @@ func (p Project) CheckStackFileCluster(stack string) error {
 // CheckDeclaresCluster returns an error if the project has its own Pulumi program, and file, the contents of the stack
 // file, declares no cluster. `ops init` refuses such a project, so only that program can create one.
 func (p Project) CheckDeclaresCluster(name string, file []byte) error {
-	if _, declared, err := stack.Besides(file); declared || err != nil || !p.HasOwnProgram() { // the parser reports err
+	if !p.HasOwnProgram() {
+		return nil
+	}
+	if _, declared, err := stack.Besides(file); declared || err != nil { // the parser reports err
 		return nil
 	}
 	return hint.Wrap(fmt.Errorf("stack %s has no deployed cluster", name),

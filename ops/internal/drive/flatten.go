@@ -15,7 +15,7 @@ import (
 // where the check for outdated checkouts needs them.
 func (s *Stack) configFile(op operation) (file string, remove func(), err error) {
 	file = s.Project.StackFile(s.Name)
-	text, _ := os.ReadFile(file) // the engine reports an unreadable file
+	text, _ := stack.ReadFile(file) // the engine reports an unreadable file
 	flat, included, err := stack.Flatten(text, stack.FilesIn(s.Project.Root))
 	if err != nil && op.kind == apitype.UpdateUpdate { // the other operations do not run the program
 		return "", nil, fmt.Errorf("%s: %w", filepath.Base(file), err)

@@ -30,7 +30,7 @@ var hasSalt = regexp.MustCompile(`(?m)^encryptionsalt:`)
 // elsewhere returns ErrElsewhere, with a hint, if the stack file has been used with a state that is not on this
 // host. A stack that was removed locally has no state either, but can be recognized by its run logs.
 func (s *Stack) elsewhere() error {
-	text, err := os.ReadFile(s.Project.StackFile(s.Name))
+	text, err := s.Project.ReadStackFile(s.Name)
 	if err != nil || s.Exists() || !hasSalt.Match(text) {
 		return nil // the caller reports an unreadable stack file
 	}

@@ -37,7 +37,7 @@ func (s *Stack) SetSecret(ctx context.Context, key, value string) error {
 		return err
 	}
 	defer release()
-	text, err := os.ReadFile(s.Project.StackFile(s.Name))
+	text, err := s.Project.ReadStackFile(s.Name)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -284,7 +284,7 @@ func (s *Stack) ensureSalt(ctx context.Context, readOnly bool) (string, error) {
 type encryptionSettings struct{ EncryptionSalt, SecretsProvider string }
 
 func (p Project) encryption(stack string) (file encryptionSettings, err error) {
-	text, err := os.ReadFile(p.StackFile(stack))
+	text, err := p.ReadStackFile(stack)
 	if err != nil {
 		return file, err
 	}

@@ -64,7 +64,9 @@ func (a commands) validate(ctx context.Context, against string, compare bool) (v
 	if err != nil {
 		return validate.Document{Stack: a.Stack}, err
 	}
-	return validate.Run(ctx, p, a.Stack, against)
+	d, err := app.Interruptible(ctx, func() (validate.Document, error) { return validate.Run(ctx, p, a.Stack, against) })
+	d.Stack = a.Stack
+	return d, err
 }
 
 func (a commands) showValidation(d validate.Document, format app.Format) error {

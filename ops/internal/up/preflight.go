@@ -127,7 +127,7 @@ func (a commands) preflightDeployed(ctx context.Context, config stack.Config, ro
 // readStackFile reads a stack file outside any project. Its secrets cannot be decrypted, and relative paths are
 // resolved against the file's directory.
 func readStackFile(file string) (config stack.Config, root string, err error) {
-	text, err := os.ReadFile(file)
+	text, err := stack.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return config, "", exit.Usage(hint.Wrap(fmt.Errorf("stack file %s does not exist", file), "create one with `ops init`"))
 	}

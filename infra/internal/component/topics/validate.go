@@ -21,12 +21,19 @@ const (
 	// less than would slow down its controller.
 	maxPartitions      = 10_000
 	defaultReplication = 3
+	// maxTopics is ten times the largest stack that has been measured. Each topic is a Pulumi resource.
+	maxTopics = 20_000
 )
 
 // Validate implements [component.Component].
 func (Component) Validate(c *validate.Checker) {
 	if c.Config.Kafka == nil && len(c.Config.Topics) > 0 {
 		c.Add(c.SectionOrEntry("topics", "topics[0]"), "requires a kafka section; add kafka: {}")
+		return
+	}
+	if n := len(c.Config.Topics); n > maxTopics {
+		c.Add("topics", "has %d entries, which exceeds the limit of %d topics", n, maxTopics)
+		c.Config.Topics = nil // later checks would take long
 		return
 	}
 	seen, rules := map[string]int{}, parseRules(c)

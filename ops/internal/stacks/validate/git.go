@@ -21,8 +21,8 @@ import (
 const (
 	// gitTimeout limits all Git commands of one run together. They read only local files, and normally take milliseconds.
 	gitTimeout = time.Minute
-	// maxFileBytes limits a file in a commit. It is far more than the parser accepts for included files.
-	maxFileBytes = 64 << 20
+	// maxFileBytes limits a file in a commit, like a stack file or the included files of the work tree.
+	maxFileBytes = 4 << 20
 )
 
 // commit reads the project's files as they are in a Git commit. One process serves all files, because a stack file can

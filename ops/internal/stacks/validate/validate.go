@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 
 	"weir/infra/stack"
@@ -82,7 +81,8 @@ func Run(ctx context.Context, p drive.Project, name, against string) (Document, 
 		return d, exit.Usage(hint.Wrap(fmt.Errorf("the project's Pulumi program declares stack %s", name),
 			"to check the program and see its changes, run pulumi preview --diff"))
 	}
-	now, err := load(p, name, func(file string) ([]byte, error) { return os.ReadFile(filepath.Join(p.Root, file)) }, stack.FilesIn(p.Root))
+	read := func(file string) ([]byte, error) { return stack.ReadFile(filepath.Join(p.Root, file)) }
+	now, err := load(p, name, read, stack.FilesIn(p.Root))
 	if errors.Is(err, fs.ErrNotExist) {
 		others, _ := p.Declared(name)
 		return d, exit.Usage(hint.Wrap(fmt.Errorf("stack %s has no stack file (%s)%s", name, file, others), "select a stack with --stack"))
@@ -106,7 +106,7 @@ func Run(ctx context.Context, p drive.Project, name, against string) (Document, 
 
 // declaredByProgram reports whether only the project's own program can declare the stack's cluster.
 func declaredByProgram(p drive.Project, name string) bool {
-	text, err := os.ReadFile(p.StackFile(name))
+	text, err := p.ReadStackFile(name)
 	if err != nil || !p.HasOwnProgram() {
 		return false // Run reports an unreadable file
 	}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -55,7 +54,7 @@ func readStack(ctx context.Context, like string) (*model, error) {
 		}
 		file, name = p.StackFile(like), like
 	}
-	text, err := os.ReadFile(file)
+	text, err := stack.ReadFile(file)
 	if err != nil {
 		return nil, hint.Wrap(fmt.Errorf("cannot read stack %s: %w", name, err), "pass the NAME of a file Pulumi.NAME.yaml in this project, or its path")
 	}
@@ -78,7 +77,7 @@ func readStack(ctx context.Context, like string) (*model, error) {
 // readClusterResource returns the last applied inputs of a stack's Cluster resource. It returns nil if the stack has
 // none, or if its file declares a cluster.
 func readClusterResource(ctx context.Context, p drive.Project, name string) (*model, error) {
-	text, _ := os.ReadFile(p.StackFile(name)) // a program's stack needs no file
+	text, _ := p.ReadStackFile(name) // a program's stack needs no file
 	if _, declared, _ := stack.Besides(text); declared || !p.HasOwnProgram() {
 		return nil, nil
 	}
