@@ -166,8 +166,6 @@ func TestDocs_MakeTargetsAndCommandsExist(t *testing.T) {
 			switch program, word := found[1], found[2]; {
 			case program == "make" && !regexp.MustCompile(`(?m)^([a-z]+ )*`+word+`( [a-z]+)*:`).MatchString(makefile):
 				t.Errorf("%s mentions make %s, but the Makefile has no such target", page, word)
-			case page == "reference/alerts.md" && found[0] == "ops env":
-				// The installed alert rules keep this former name, which ops/testdata/script/former-commands.txtar tests.
 			case program == "ops" && !strings.Contains(reference, "\n## ops "+word+"\n"):
 				t.Errorf("%s mentions ops %s, but there is no such command", page, word)
 			}

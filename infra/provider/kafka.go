@@ -198,7 +198,9 @@ type KafkaArgs struct {
 	Plugins []Plugin `pulumi:"plugins,optional"`
 	// Computed: the cluster's current feature levels, set only if this run will raise them.
 	Levels map[string]int `pulumi:"levels,optional"`
-	kafka.Inputs[*string, *bool, *int]
+	// Finalizes upgrades automatically by raising the feature levels to match the installed Kafka version. This happens
+	// on the next up after the one that upgrades the software, and cannot be undone.
+	RaiseLevels *bool `pulumi:"raiseLevels,optional"`
 	JavaService
 }
 

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	internal "weir/infra/internal/config"
 	"weir/infra/stack"
 	"weir/testenv/golden"
 )
@@ -35,7 +36,7 @@ func TestConfigReferenceIsUpToDate(t *testing.T) {
 // defaultsTemplates are clusters in which <Section.key> or <Section> marks the position for a key. The first
 // cluster that has a position for the key is used.
 var defaultsTemplates = []string{
-	`{machines: [{name: a, address: 10.0.0.1}], ssh: {agent: true, insecureIgnoreHostKey: true},
+	`{<Config> machines: [{name: a, address: 10.0.0.1}], ssh: {agent: true, insecureIgnoreHostKey: true},
   kafka: {<Kafka.controllerDataDir> <Kafka.controllerHeap> version: 4.4.0, mode: kraft, controllers: {a: 3001},
     plugins: [{<Plugin> name: p, maven: ["g:a:1"]}],
     tls: {<TLS>}, security: {<Security>}},
@@ -66,7 +67,8 @@ func TestConfigReference_LiteralDefaultsMatchBehavior(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return []any{subjects, c.Inventory(src.Root), c.Containers, cmp.Or(c.Kafka.Balance, stack.AskToBalance)}
+		balance := cmp.Or(c.Kafka.Balance, stack.AskToBalance)
+		return []any{subjects, c.Inventory(src.Root), c.Containers, balance, internal.Config(c).Verifies()}
 	}
 	s := readSchema(t)
 	for _, section := range s.sections() {
@@ -118,12 +120,10 @@ type schema struct {
 	docs    map[string]string
 }
 
-// readSchema parses the config types, with the fields of kafka.Inputs inlined into the Kafka section.
+// readSchema parses the config types.
 func readSchema(t *testing.T) *schema {
 	t.Helper()
-	s := parseSchema(t, "../internal/config/config.go", "../internal/config/secret.go")
-	s.inline("Kafka", parseSchema(t, "../../provision/kafka/spec.go").structs["Inputs"])
-	return s
+	return parseSchema(t, "../internal/config/config.go", "../internal/config/secret.go")
 }
 
 // parseSchema returns the types that the given Go files declare.
@@ -151,16 +151,6 @@ func parseSchema(t *testing.T, files ...string) *schema {
 		}
 	}
 	return s
-}
-
-// inline replaces a section's embedded struct with its fields, skipping any that the section shadows.
-func (s *schema) inline(section string, embedded *ast.StructType) {
-	list := s.structs[section].Fields
-	at := slices.IndexFunc(list.List, func(f *ast.Field) bool { return len(f.Names) == 0 })
-	own := func(f *ast.Field) bool {
-		return slices.ContainsFunc(list.List, func(has *ast.Field) bool { return len(has.Names) > 0 && has.Names[0].Name == f.Names[0].Name })
-	}
-	list.List = slices.Replace(list.List, at, at+1, slices.DeleteFunc(slices.Clone(embedded.Fields.List), own)...)
 }
 
 // sections returns the names of the types that are sections of weir:cluster, in source order.
@@ -257,7 +247,6 @@ func (s *schema) kind(e ast.Expr) string {
 		}
 		return map[string]string{
 			"string": "string", "bool": "boolean", "int": "integer", "int16": "integer", "int32": "integer", "float64": "number",
-			"Text": "string", "Flag": "boolean", "Number": "integer", // type parameters of kafka.Inputs
 		}[e.Name]
 	}
 	return ""

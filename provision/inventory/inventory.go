@@ -416,50 +416,6 @@ func (c Cluster) Job(name string) (Job, error) {
 	return Job{}, fmt.Errorf("job %q does not exist; available jobs: %s", name, strings.Join(names, ", "))
 }
 
-// Services returns a machine's services of ZooKeeper, Kafka, HDFS, Spark, monitoring and the jobs, in that order.
-//
-// It is part of the released API through stack.Config.Inventory, and does not cover components that were added
-// later. weir itself calls catalog.Services, which this package cannot import.
-func (c Cluster) Services(machine string) (all []Service) {
-	if z := c.ZooKeeper; z != nil {
-		if _, ok := z.Members[machine]; ok {
-			all = append(all, Service{Name: ZooKeeperService, Unit: z.Unit, Port: z.ClientPort, DataDirs: []string{z.DataDir}})
-		}
-	}
-	if k := c.Kafka; k != nil {
-		if _, ok := k.Brokers[machine]; ok {
-			all = append(all, Service{Name: KafkaService, Unit: k.Unit, Port: k.Port, DataDirs: k.LogDirs(machine)})
-		}
-		if q := k.Controllers; q.Has(machine) {
-			all = append(all, Service{Name: ControllerService, Unit: q.Unit, Port: q.Port, DataDirs: []string{q.DataDir}})
-		}
-	}
-	if h := c.HDFS; h != nil {
-		all = append(all, ServicesOf(h.Servers, machine, h.DataDirs)...)
-	}
-	if s := c.Spark; s != nil {
-		if machine == s.Master {
-			all = append(all, Service{Name: "spark-master", Unit: s.MasterUnit, Port: s.Port})
-		}
-		if slices.Contains(s.Workers, machine) {
-			all = append(all, Service{Name: "spark-worker", Unit: s.WorkerUnit, Port: s.WorkerPort})
-		}
-	}
-	if m := c.Monitoring; m != nil && m.Machine == machine && m.Exporter != "" {
-		all = append(all, Service{Name: ExporterService, Unit: m.Exporter})
-	}
-	for _, s := range ServicesOf(c.Watchers, machine, nil) {
-		s.Optional = s.Name != ExporterService
-		all = append(all, s)
-	}
-	for _, j := range c.Jobs {
-		if j.Machine == machine {
-			all = append(all, Service{Name: j.Name, Unit: j.Unit, Job: true})
-		}
-	}
-	return all
-}
-
 // ZooKeeperConnect returns the client addresses (host:port) of the ZooKeeper servers, in the order of Machines.
 func (c Cluster) ZooKeeperConnect() []string {
 	if c.ZooKeeper == nil {

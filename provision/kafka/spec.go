@@ -101,7 +101,8 @@ type Spec struct {
 	// Plugins lists the plugins that Release contains; see [WithPlugins].
 	Plugins []plugin.Plugin
 
-	Inputs[string, bool, int]
+	// RaiseLevels finalizes an upgrade in the update after it, which cannot be undone.
+	RaiseLevels bool `json:",omitempty"`
 	// Service configures each broker's process. Its Config is merged into server.properties.
 	jvm.Service
 
@@ -111,17 +112,6 @@ type Spec struct {
 	formerControllers []string
 	// sharedService holds the cluster-wide Service while that field holds one node's; see [Spec.On].
 	sharedService *jvm.Service
-}
-
-// Inputs holds the settings that are copied into a [Spec] unchanged from the kafka section of a stack file or
-// from the Kafka resource. Both embed it, so a new setting is declared only here, and its comment becomes the
-// user documentation. The string, boolean and number types are type parameters because Pulumi represents unset
-// values with pointers. Pulumi's decoder also reads the json tags, and maps all unnamed ones to the same key, so a setting
-// that is not a boolean has to be declared separately.
-type Inputs[Text, Flag, Number any] struct {
-	// RaiseLevels finalizes upgrades automatically by raising the feature levels to match the installed Kafka
-	// version. This happens on the next up after the one that upgrades the software, and cannot be undone.
-	RaiseLevels Flag `yaml:"raiseLevels" pulumi:"raiseLevels,optional" json:",omitempty"`
 }
 
 // Broker describes one broker.

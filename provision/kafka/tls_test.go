@@ -68,7 +68,7 @@ func TestTLS_KnowsOwnAndEarlierCA(t *testing.T) {
 	)
 	settings := kafka.TLS{Authority: current + earlier, AuthorityMark: certificate.ShortFingerprint(current + earlier)}
 	for mark, want := range map[string]bool{settings.AuthorityMark: true, certificate.ShortFingerprint(earlier): true, "unknown": false} {
-		if got := settings.Knows(mark); got != want {
+		if got := settings.CanFollow(mark); got != want {
 			t.Errorf("mark %s: got %t, want %t", mark, got, want)
 		}
 	}

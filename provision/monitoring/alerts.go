@@ -139,7 +139,7 @@ var otherAlerts = []Alert{
 	{
 		Name: "ClientCertificateExpires", Component: ClientCertificates, Expr: component.ExpiresSoon("weir_client_certificate"), For: 0, Severity: component.Warning,
 		Description: `Client certificate {{ $labels.serial }} of user {{ $labels.user }} expires in {{ $value | humanizeDuration }} and has not been replaced. After that, its clients cannot connect.`,
-		Next:        "ops env --client {{ $labels.user }}",
+		Next:        "ops user credentials {{ $labels.user }}",
 		Runbook:     "docs/users.md#renew-a-client-certificate",
 	},
 	{

@@ -36,7 +36,7 @@ func TestComponent_RotatesPassword_Soak(t *testing.T) {
 		return err
 	}
 	env := map[string]string{}
-	for line := range strings.Lines(s.mustOps(t, 0, "env").stdout) {
+	for line := range strings.Lines(s.mustOps(t, 0, "stack", "env").stdout) {
 		if name, value, _ := strings.Cut(strings.TrimPrefix(line, "export "), "="); strings.HasPrefix(name, "PULUMI_") {
 			env[name] = strings.Trim(value, "'\n")
 		}

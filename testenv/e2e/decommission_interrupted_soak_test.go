@@ -21,7 +21,7 @@ func TestRemoveBroker_StopsBrokerStartedByInterruptedUp_Soak(t *testing.T) {
 	if err := p.write(stackName, fourBrokers); err != nil {
 		t.Fatal(err)
 	}
-	before := p.mustOps(t, 0, "inventory", "--stack", stackName).stdout
+	before := p.mustOps(t, 0, "stack", "inventory", "--stack", stackName).stdout
 	g := target{p, stackName, []testenv.Machine{machine("weir-4")}}
 	interrupt := fault{"it is interrupted", func(t *testing.T, r *opsProcess) {
 		if err := r.cmd.Process.Signal(os.Interrupt); err != nil {
@@ -38,7 +38,7 @@ func TestRemoveBroker_StopsBrokerStartedByInterruptedUp_Soak(t *testing.T) {
 	if !injected || mainPID(t, "weir-4", "weir-kafka.service") == "0" {
 		t.Fatal("no broker was started on weir-4 before the interrupt")
 	}
-	if now := p.mustOps(t, 0, "inventory", "--stack", stackName).stdout; now != before {
+	if now := p.mustOps(t, 0, "stack", "inventory", "--stack", stackName).stdout; now != before {
 		t.Errorf("after the interrupt, the verbs go by what was wished:\n%s", difference(before, now))
 	}
 

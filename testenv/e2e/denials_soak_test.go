@@ -108,7 +108,7 @@ func TestUsers_DenialsQuotasAndExport_Soak(t *testing.T) {
 			r, err := p.ops(t.Context(), "group", "reset", "app", "--topic", "app-words-repartition", "--to-earliest", "--yes", "--stack", stack)
 			return err == nil && r.code == 0
 		})
-		wantAll(t, ops(t, 0, "export app.yaml --prefix app-"), "application app: app-counts-changelog, app-words-repartition", "wrote 1 topic ")
+		wantAll(t, ops(t, 0, "stack export app.yaml --prefix app-"), "application app: app-counts-changelog, app-words-repartition", "wrote 1 topic ")
 		text, err := os.ReadFile(filepath.Join(p.dir, "app.yaml"))
 		must(t, err)
 		wantNone(t, string(text), "changelog", "repartition")

@@ -146,7 +146,7 @@ func (c expiryCluster) exportWhileMoving(t *testing.T) {
 		}
 	}
 	eventually(t, "the partition moves", hasReplicas(3))
-	c.run(t, 0, "export moving.yaml --prefix moving")
+	c.run(t, 0, "stack export moving.yaml --prefix moving")
 	text, err := os.ReadFile(filepath.Join(c.dir, "moving.yaml"))
 	check(t, err)
 	wantAll(t, string(text), "replicationFactor: 2}")

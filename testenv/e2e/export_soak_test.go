@@ -61,10 +61,10 @@ func TestExport_UpChangesNothing_Soak(t *testing.T) {
 	wantAll(t, before, "TOPIC_RECORD", "CONFIG_RECORD", "ACCESS_CONTROL_ENTRY_RECORD")
 
 	step(t, "export", func(t *testing.T) {
-		wantAll(t, ops(t, 0, "export teams/shop.yaml --prefix shop"), "250 topics and 1 user")
-		wantAll(t, ops(t, 0, "export teams/others.yaml"), "250 topics and 1 user", `skipped 2 ACLs of "User:CN=x"`)
-		wantAll(t, ops(t, 2, "export teams/others.yaml"), "already exists")
-		wantAll(t, ops(t, 0, "export teams/none.yaml"), "no file was written")
+		wantAll(t, ops(t, 0, "stack export teams/shop.yaml --prefix shop"), "250 topics and 1 user")
+		wantAll(t, ops(t, 0, "stack export teams/others.yaml"), "250 topics and 1 user", `skipped 2 ACLs of "User:CN=x"`)
+		wantAll(t, ops(t, 2, "stack export teams/others.yaml"), "already exists")
+		wantAll(t, ops(t, 0, "stack export teams/none.yaml"), "no file was written")
 		if n := strings.Count(ops(t, 0, "up --yes --no-verify"), "(state update only)"); n != 502 {
 			t.Errorf("got state updates for %d resources, want 500 topics and 2 users", n)
 		}

@@ -20,7 +20,7 @@ func testInstall_OfflineWithNetworkRefused(t *testing.T) {
 	p := newProject(t, "sources")
 	p.writeRelease(t, m, "")
 	fetched := filepath.Join(t.TempDir(), "carried by hand")
-	r := p.mustOps(t, 0, "fetch", "--to", fetched)
+	r := p.mustOps(t, 0, "stack", "fetch", "--to", fetched)
 	wantAll(t, r.stdout, "files, ", "listed in SHA256SUMS", "export WEIR_FETCHED='"+fetched+"'")
 
 	on(t, m, "ip route del default; ! ip route get 192.0.2.1; ! ip -6 route get 2001:db8::1")

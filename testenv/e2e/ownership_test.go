@@ -67,7 +67,7 @@ func testOwnership_ProtectsOtherProjectsStack(t *testing.T) {
 	}
 
 	// A colleague shares the first project's state from a separate checkout.
-	first.mustOps(t, 0, "state", "move", "file://"+t.TempDir())
+	first.mustOps(t, 0, "stack", "state", "move", "file://"+t.TempDir())
 	colleague := newProject(t, ownedStack)
 	for _, name := range []string{"Pulumi.yaml", "Pulumi." + ownedStack + ".yaml"} {
 		text, err := os.ReadFile(filepath.Join(first.dir, name))
@@ -95,7 +95,7 @@ func testOwnership_ProtectsOtherProjectsStack(t *testing.T) {
 	}
 
 	// Simulate containers that are on another host or were removed manually.
-	first.mustOps(t, 0, "state", "move", "file://"+t.TempDir())
+	first.mustOps(t, 0, "stack", "state", "move", "file://"+t.TempDir())
 	removeContainers(t, ownedStack)
 	wantAll(t, first.mustOps(t, 1, "down", "--yes").all(), "is shared", "not on this host")
 	first.mustOps(t, 0, "down", "--yes", "--forget")

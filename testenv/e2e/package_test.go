@@ -205,7 +205,7 @@ func fetchedSoftware(t *testing.T, m testenv.Machine) string {
 	p, dir := newProject(t, "fetched"), t.TempDir()
 	known := newFile(t, "known_hosts", m.Address+" "+m.HostKey+"\n")
 	p.mustOps(t, 0, "init", "fetched", "--machine", m.Address, "--user", "root", "--known-hosts", known, "--key", m.PrivateKeyFile)
-	p.mustOps(t, 0, "fetch", "--to", dir)
+	p.mustOps(t, 0, "stack", "fetch", "--to", dir)
 	return dir
 }
 

@@ -160,12 +160,12 @@ func (c onCall) rebuildsBroker(t *testing.T) {
 }
 
 func (c onCall) recoversAppliedFile(t *testing.T) {
-	c.run(t, 0, "refresh")
+	c.run(t, 0, "stack", "refresh")
 	if err := os.Remove(filepath.Join(c.dir, c.stackFile())); err != nil {
 		t.Fatal(err)
 	}
 	wantAll(t, c.repair(t, 0, "--dry-run"), "no changes")
-	wantAll(t, c.run(t, 0, "recover").all(), "the last successful update")
+	wantAll(t, c.run(t, 0, "stack", "recover").all(), "the last successful update")
 	wantAll(t, c.text(t), "604800000", "password.txt")
 	wantNone(t, c.text(t), "unreviewed", "352m", repairPassword)
 }

@@ -40,7 +40,7 @@ func testSecrets_NotLeakedToOutputOrFiles(t *testing.T) {
 		drifted := p.mustOps(t, 10, "drift")
 		wantAll(t, drifted.stdout, "bare-3  directory /etc/weir: 0700 root:root; expected 0755 root:root", "1 difference;")
 		output.WriteString(drifted.all())
-		wantAll(t, run("refresh").stdout, "1 difference;")
+		wantAll(t, run("stack", "refresh").stdout, "1 difference;")
 	}
 	state := p.shell(t, 0, "pulumi stack export").all()
 	wantAll(t, state, "weir:index:Host", "bare-3")

@@ -16,7 +16,7 @@ func (c securedCluster) testCommands(t *testing.T) {
 	for _, command := range []string{
 		"drift", "topic create tried --yes", "topic alter tried --config retention.ms=3600000 --yes", "topic describe tried",
 		"topic reassign tried --to 0,1 --replication-factor 2 --yes", "topic elect tried --yes", "config get topic tried", "config set topic tried max.message.bytes=2000000 --yes",
-		"group list", "describe broker 0", "doctor", "inventory", "bench producer --records 1000 --yes",
+		"group list", "describe broker 0", "doctor", "stack inventory", "bench producer --records 1000 --yes",
 	} {
 		c.mustOps(t, 0, strings.Fields(command)...)
 	}

@@ -69,6 +69,6 @@ func testCommands_DoNotHangOnPausedMachine(t *testing.T) {
 		{[]string{"doctor"}, 10, 15*time.Second + slack, []string{"weir-1 ", "the container is paused"}},
 		{[]string{"roll", "--yes"}, 1, 15*time.Second + slack, []string{"nothing was restarted", "machine weir-3"}},
 		{[]string{"support-bundle", "--no-verify", "--file", dir + "/b.tar.gz"}, 1, 25*time.Second + slack, []string{dir + "/b.tar.gz\n", "files from machine weir-3"}},
-		{[]string{"inventory"}, 0, 5*time.Second + slack, []string{`"clusterId"`}},
+		{[]string{"stack", "inventory"}, 0, 5*time.Second + slack, []string{`"clusterId"`}},
 	})
 }

@@ -12,7 +12,7 @@
 //
 //  1. Add a field of the same name to Kafka in this file, to KafkaArgs in infra/provider/kafka.go, and to Spec in
 //     provision/kafka/spec.go. Package carry copies it between them, and TestKeys_ReachTheProvider fails if it
-//     cannot. Tag the field in this file json:",omitempty". Do not use kafka.Inputs, which remains for compatibility.
+//     cannot. Tag the field in this file json:",omitempty".
 //  2. In provision/kafka, use the field, check it in validate.go, and parse it back in read.go, which recovery uses.
 //  3. Add its row to infra/internal/component/kafka/keys.go, with the effect of a change, its risks and whether it
 //     can be recovered. The reference, the review of a change and the message of ops stack recover are derived from
@@ -29,7 +29,6 @@ package config
 import (
 	"time"
 
-	"weir/provision/kafka"
 	"weir/provision/remote"
 )
 
@@ -422,8 +421,7 @@ type Kafka struct {
 	BalanceTraffic bool `yaml:"balanceTraffic" json:",omitempty"`
 	// RaiseLevels finalizes upgrades automatically: the next `ops up` after an upgrade raises the feature
 	// levels to match the software. This cannot be undone.
-	RaiseLevels                     bool `yaml:"raiseLevels" json:",omitempty"`
-	kafka.Inputs[string, bool, int]      // its RaiseLevels is shadowed above, because external programs set that field in struct literals
+	RaiseLevels bool `yaml:"raiseLevels" json:",omitempty"`
 	// Release selects an Apache Kafka distribution archive to install. Defaults to weir's pinned release of
 	// `version`.
 	Release *Release `yaml:"release"`

@@ -73,7 +73,7 @@ func UnfinishedCommand(logs runlog.Dir) (command string) {
 	return ""
 }
 
-// reassignCommands lists the commands that only move replicas, including their former names.
+// reassignCommands lists the commands that only move replicas, including a former name in stored run logs.
 var reassignCommands = []string{"topic reassign", "balance", "drain", "disk balance", "topic balance"}
 
 // CheckNoRun returns an error if another run is changing the cluster, because that run would fail if its

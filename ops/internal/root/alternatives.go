@@ -15,7 +15,7 @@ import (
 var alternatives = map[string]string{
 	"preview":          "run pulumi preview --refresh --diff",
 	"drift":            "run pulumi preview --refresh --diff --expect-no-changes",
-	"refresh":          "run pulumi refresh",
+	"stack refresh":    "run pulumi refresh",
 	"user add":         "add the user to the resource's users, and run pulumi up",
 	"stack export":     "list the topics with `ops topic list`, add them to the resource's topics, and run pulumi up",
 	"stack recover":    "restore the program from version control; `ops stack inventory` shows the deployed cluster",

@@ -31,7 +31,7 @@ func TestExpandCommands_TargetsSameCluster(t *testing.T) {
 		{"lab", "", "`ops stack state unlock`", "bin/ops stack state unlock --stack lab"},
 		{"lab", "", "`ops stack schema`", "bin/ops stack schema"},
 		{"lab", "", "`ops user credentials shop`", "bin/ops user credentials --stack lab shop"},
-		{"lab", "", "`ops topic balance --yes`", "bin/ops topic balance --stack lab --yes"},
+		{"lab", "", "`ops disk balance --yes`", "bin/ops disk balance --stack lab --yes"},
 		{"local", "c.json", "`ops drain 3,4`", "bin/ops drain --inventory c.json 3,4"},
 		{"local", "c.json", "run `ops up`", "run bin/ops up"},
 	} {

@@ -1,7 +1,7 @@
 // Package root defines the top-level ops command and assembles its subcommands.
 //
-// Prefer to add a command under its noun. A new top-level command needs a place in tasks, in groups.go. A command that moves
-// keeps its old path in formerCommands, in former.go. testdata/released.txt lists the commands and flags that must keep working.
+// Prefer to add a command under its noun. A new top-level command needs a place in tasks, in groups.go.
+// testdata/released.txt lists the commands and flags that must keep working.
 package root
 
 import (
@@ -101,9 +101,7 @@ run ops verify to prove that the cluster is healthy.
 		"multiply the timeouts for machines and brokers by this `factor`; defaults to $"+timeout.Variable+" or 1")
 	addCommands(root, a)
 	addHelp(root)
-	acceptFormerFlags(root)
 	relaxFlagParsing(root)
-	acceptFormerCommands(root)
 	a.Console.ExpandCommands = func(text string) string { return renderCommands(a, adminapi.Humanize(text)) }
 	for _, c := range slices.Concat(root.Commands(), find(root, "stack").Commands()) {
 		hintStack(c)
@@ -163,7 +161,7 @@ func resolveStack(a *app.App, c *cobra.Command) error {
 	}
 	noPrompt := c.Flags().Changed("yes") || c.Flags().Changed("yes-delete-data") || c.Flags().Changed("yes-finalize") || c.Flags().Changed("yes-rebalance")
 	switch c.CommandPath() {
-	case "ops init", "ops adopt", "ops stack recover", "ops recover":
+	case "ops init", "ops adopt", "ops stack recover":
 		a.Stack = app.LocalStack
 	case "ops up", "ops down", "ops secret set": // other commands report that the local stack does not exist
 		switch {
@@ -191,4 +189,13 @@ func commandFirst(args, command []string) []string {
 		rest = slices.Delete(rest, i, i+1)
 	}
 	return slices.Concat(command, rest)
+}
+
+// find returns the command at a path below c, which must exist.
+func find(c *cobra.Command, path string) *cobra.Command {
+	for name := range strings.FieldsSeq(path) {
+		all := c.Commands()
+		c = all[slices.IndexFunc(all, func(sub *cobra.Command) bool { return sub.Name() == name })]
+	}
+	return c
 }

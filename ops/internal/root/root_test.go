@@ -39,7 +39,7 @@ func TestResolveStack_DefaultsToOnlyStack(t *testing.T) {
 			visit(sub)
 		}
 		want := "prod"
-		if slices.Contains([]string{"ops init", "ops adopt", "ops stack recover", "ops recover"}, c.CommandPath()) {
+		if slices.Contains([]string{"ops init", "ops adopt", "ops stack recover"}, c.CommandPath()) {
 			want = "local"
 		}
 		a := &app.App{Console: &ui.Console{Out: io.Discard, Err: io.Discard}}
@@ -59,7 +59,7 @@ func TestResolveStack_YesFlagDefaultsToLocalInCheckout(t *testing.T) {
 	singleStackProject(t)
 	for cmdline, want := range map[string]string{
 		"status": "prod", "preview": "prod", "up": "prod", "down": "prod", "topic delete clicks --yes": "prod",
-		"up --yes": "local", "down -y": "local", "down --yes-delete-data": "local", "init": "local", "recover": "local", "stack recover": "local",
+		"up --yes": "local", "down -y": "local", "down --yes-delete-data": "local", "init": "local", "stack recover": "local",
 		"up --yes --stack prod": "prod", "down --yes -s other": "other",
 	} {
 		a := &app.App{Console: &ui.Console{Out: io.Discard, Err: io.Discard}}

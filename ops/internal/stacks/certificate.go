@@ -16,7 +16,7 @@ import (
 )
 
 func (a commands) certificateCommand() *cobra.Command {
-	var renew, rotate, reissue, drop, newAuthority, yes bool
+	var renew, rotate, reissue, drop, yes bool
 	c := &cobra.Command{
 		Use:   "certificate",
 		Short: "Print the CA bundle for TLS clients, renew certificates, or rotate the CA",
@@ -45,10 +45,8 @@ Use ops status to see the current step, and ops up to resume an interrupted one.
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			switch ctx := c.Context(); {
-			case countTrue(renew && !newAuthority, rotate || newAuthority, reissue, drop) > 1:
+			case countTrue(renew, rotate, reissue, drop) > 1:
 				return exit.Usage(errors.New("--renew, --rotate-ca, --reissue and --drop-old-ca cannot be combined"))
-			case newAuthority:
-				return a.newCA(ctx, yes)
 			case rotate:
 				return a.rotateCA(ctx, certificate.Trusted, yes)
 			case reissue:
@@ -65,8 +63,6 @@ Use ops status to see the current step, and ops up to resume an interrupted one.
 	c.Flags().BoolVar(&rotate, "rotate-ca", false, "start a CA rotation by creating a new CA and trusting it alongside the old one")
 	c.Flags().BoolVar(&reissue, "reissue", false, "continue a CA rotation once every client trusts the new CA")
 	c.Flags().BoolVar(&drop, "drop-old-ca", false, "finish a CA rotation once no client uses a certificate signed by the old CA")
-	c.Flags().BoolVar(&newAuthority, "new-authority", false, "former name of --rotate-ca")
-	c.Flags().Lookup("new-authority").Hidden = true
 	c.Flags().BoolVarP(&yes, "yes", "y", false, "skip the confirmation prompt; with --reissue or --drop-old-ca, confirm that the clients are ready")
 	return c
 }

@@ -98,31 +98,3 @@ func (a commands) confirmClients(to certificate.Phase) error {
 	}
 	return err
 }
-
-// newCA implements --new-authority. On a secured cluster it starts a rotation. On an unauthenticated one it takes
-// all three steps, because scripts rely on the old keys being useless when it returns.
-func (a commands) newCA(ctx context.Context, yes bool) error {
-	s, err := a.Open(ctx)
-	if err != nil {
-		return err
-	}
-	k := s.Config.Kafka
-	switch {
-	case k != nil && k.Security != nil:
-		return a.rotateCA(ctx, certificate.Trusted, yes)
-	case k == nil || k.TLS == nil || k.TLS.Authority != "": // weir has no CA to replace
-		return a.renew(ctx, yes)
-	}
-	a.Console.Note("all TLS clients will need the new CA; to rotate it without interrupting them, use --rotate-ca instead")
-	phases := []certificate.Phase{certificate.Trusted, certificate.Reissued, certificate.Dropped}
-	if cluster, err := a.clusterWithCA(ctx); err != nil || s.State().CARotation(cluster, "") != nil {
-		// Bring the cluster up and finish any rotation first, because the CA that this leads to may be the exposed one.
-		phases = append([]certificate.Phase{"", certificate.Reissued, certificate.Dropped}, phases...)
-	}
-	for _, phase := range phases {
-		if err := up.With(ctx, a.App, yes, func(o *drive.Options) { o.CAPhase = phase }); err != nil {
-			return err
-		}
-	}
-	return nil
-}

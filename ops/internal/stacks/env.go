@@ -4,36 +4,21 @@ import (
 	"fmt"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
-	"weir/ops/internal/app"
 	"weir/ops/internal/drive"
-	"weir/ops/internal/exit"
 	"weir/provision/message/hint"
 	"weir/provision/remote"
 )
 
 func (a commands) envCommand() *cobra.Command {
-	var f clientFlags
-	c := &cobra.Command{
+	return &cobra.Command{
 		Use:   "env",
 		Short: "Print environment variables for the Pulumi CLI",
 		Long:  "Print the environment variables that make the Pulumi CLI operate on the same stacks as ops.",
 		Example: `  eval "$(ops stack env)"
   pulumi preview`,
 		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			if err := f.checkDays(); err != nil {
-				return err
-			}
-			if f.user != "" {
-				return a.writeClient(c.Context(), f)
-			}
-			for _, name := range []string{"dir", "listener", "csr", "days", "client-id"} {
-				if f.changed(name) {
-					return exit.Usage(fmt.Errorf("--%s requires --client", name))
-				}
-			}
+		RunE: func(*cobra.Command, []string) error {
 			p, err := a.Project()
 			if err != nil {
 				return err
@@ -59,10 +44,4 @@ func (a commands) envCommand() *cobra.Command {
 			return nil
 		},
 	}
-	// These flags are the former way to run ops user credentials.
-	c.Flags().StringVar(&f.user, "client", "", "write client configuration files for this `user`")
-	app.Selects(c.Flags(), "client")
-	f.add(c)
-	c.Flags().VisitAll(func(flag *pflag.Flag) { flag.Hidden = true })
-	return c
 }

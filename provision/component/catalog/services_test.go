@@ -37,8 +37,5 @@ func TestServices(t *testing.T) {
 		if got := Services(c, machine); !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: got %+v, want %+v", machine, got, want)
 		}
-		if got := c.Services(machine); !reflect.DeepEqual(got, want) {
-			t.Errorf("%s: the released method returned %+v, want %+v", machine, got, want)
-		}
 	}
 }

@@ -1,7 +1,6 @@
 package statestore
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -111,11 +110,9 @@ func (d directory) Lock(ctx context.Context) (release func(), err error) {
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return nil, d.explainAccess(err)
 	}
-	restoreName := nameProcess()
 	release = func() {
 		d.share()
 		_ = os.Remove(file)
-		restoreName()
 	}
 	for deadline := time.Now().Add(2 * lockWait); ; {
 		held, err := d.tryLock(ctx, file)
@@ -155,18 +152,6 @@ func (d directory) tryLock(ctx context.Context, file string) (held *lock, err er
 	}
 	d.shareUp(file) // other users must be able to read the lock
 	return d.liveLock(file)
-}
-
-// nameProcess renames this process so that earlier versions of weir respect its lock. They remove any lock
-// whose holder's name does not start with "pulumi". It does nothing if /proc is unavailable.
-func nameProcess() (restore func()) {
-	const name = "/proc/self/comm"
-	was, err := os.ReadFile(name)
-	if err != nil {
-		return func() {}
-	}
-	_ = os.WriteFile(name, []byte("pulumi-ops"), 0)
-	return func() { _ = os.WriteFile(name, bytes.TrimSpace(was), 0) }
 }
 
 func (d directory) Wait(ctx context.Context) error {

@@ -18,6 +18,7 @@ import (
 
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/opsconn"
+	"weir/provision/component/catalog"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
@@ -110,7 +111,7 @@ func inspect(ctx context.Context, declared inventory.Cluster, view cluster.View,
 
 // dataDirs returns the data directories of a machine's servers.
 func (c Cluster) dataDirs(machine string) (dirs []string) {
-	for _, service := range c.declared.Services(machine) {
+	for _, service := range catalog.Services(c.declared, machine) {
 		if !service.Job && slices.Contains(servers, service.Name) {
 			dirs = append(dirs, service.DataDirs...)
 		}
