@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"weir/provision/fleet/rollout"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
@@ -143,6 +145,7 @@ func TestExamples_RunAgainstSecuredBroker_WithJVM(t *testing.T) {
 	must(b.Admin.ChangeRules(t.Context(), "User:CN=shop,OU=users", access.Batch{ACLs: perms.ACLs()})) // this broker maps no principals
 	own, err := b.Issuer.IssueUser("shop", time.Now())
 	must(err)
+	must(writeAborted(t.Context(), b.Open, "orders", 3))
 	for _, c := range []Client{
 		{Mechanism: access.SCRAM512, Password: `p"a\s s`, Writes: true},
 		{Mechanism: access.SCRAM256, Password: "x", Reads: true, Group: "shop"},
@@ -176,8 +179,31 @@ func TestExamples_RunAgainstSecuredBroker_WithJVM(t *testing.T) {
 			if err != nil || slices.ContainsFunc(want, func(line string) bool { return !strings.Contains(string(out), line) }) {
 				t.Errorf("%v: %v\n%s\nwant %q", program, err, out, want)
 			}
+			if strings.Contains(string(out), "read: aborted") {
+				t.Errorf("%v: got an aborted record, want only committed ones", program)
+			}
 		}
 	}
+}
+
+// writeAborted writes a record to each partition, and aborts the transaction.
+func writeAborted(ctx context.Context, address, topic string, partitions int32) error {
+	manual := kgo.RecordPartitioner(kgo.ManualPartitioner())
+	c, err := kgo.NewClient(kgo.SeedBrokers(address), kgo.TransactionalID("aborted"), manual)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	if err := c.BeginTransaction(); err != nil {
+		return err
+	}
+	for p := range partitions {
+		record := &kgo.Record{Topic: topic, Partition: p, Value: []byte("aborted")}
+		if err := c.ProduceSync(ctx, record).FirstErr(); err != nil {
+			return err
+		}
+	}
+	return c.EndTransaction(ctx, kgo.TryAbort)
 }
 
 func TestScopeSetting_CarriesEncodedAudience(t *testing.T) {

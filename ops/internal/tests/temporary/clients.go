@@ -37,7 +37,7 @@ func networkBootstrap(c inventory.Cluster) []string {
 func (c *cluster) writeClientFiles(logins map[string]stack.Login) error {
 	addresses, tls := bootstrap(c.inventory), c.inventory.Kafka.TLS
 	c.Bootstrap, c.Properties, c.Passwords = strings.Join(addresses, ","), filepath.Join(c.Dir, "client.properties"), map[string]string{}
-	properties := "bootstrap.servers=" + c.Bootstrap + "\n"
+	properties := "bootstrap.servers=" + c.Bootstrap + "\nisolation.level=read_committed\n"
 	if tls != nil {
 		c.Authority = filepath.Join(c.Dir, "ca.pem")
 		properties += "security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.location=" + c.Authority + "\n"
