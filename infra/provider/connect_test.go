@@ -161,3 +161,27 @@ func TestConnectors_PreviewWithUnknownInput(t *testing.T) {
 		})
 	}
 }
+
+func TestConnectors_RefusesLoginWithoutTLS(t *testing.T) {
+	for _, c := range []struct {
+		name             string
+		explicit, repair bool
+		failures         int
+	}{{"omitted", false, false, 1}, {"tls: false", true, false, 0}, {"repair", false, true, 0}} {
+		env := &Env{Fleet: &fleet.Fleet{Pool: &remote.Pool{}}}
+		if c.repair {
+			env.Repair = &Repair{}
+		}
+		from := object{"bootstrap": text("old:9092"), "user": text("u"), "passwordSecret": text("db")}
+		if c.explicit {
+			from["tls"] = property.New(false)
+		}
+		mirror := object{"name": text("old"), "topics": list(text("t")), "from": property.New(from)}
+		inputs := connectorsInputs(object{"db": text("one")})
+		inputs["mirrors"] = list(property.New(mirror))
+		server := serveEnv(t.Context(), t, registered(t, env))
+		if got := checkedBy(t, server, "Connectors", inputs, property.Map{}).Failures; len(got) != c.failures {
+			t.Errorf("%s: got %v, want %d failures", c.name, got, c.failures)
+		}
+	}
+}

@@ -84,7 +84,8 @@ type Mirror struct {
 type MirrorSource struct {
 	// The source's brokers, as host:port separated by commas.
 	Bootstrap string `pulumi:"bootstrap"`
-	// Whether connections are encrypted. caCertificate and certificateSecret imply it.
+	// Whether connections are encrypted. caCertificate and certificateSecret imply it. Otherwise, user requires
+	// this input, and false accepts an unencrypted login.
 	TLS *bool `pulumi:"tls,optional"`
 	// The PEM-encoded CA certificate of the source's brokers. Defaults to the public CAs.
 	CACertificate *string `pulumi:"caCertificate,optional"`
@@ -155,6 +156,7 @@ func (a ConnectorsArgs) Set() (s connector.Set) {
 	}
 	for _, input := range a.Mirrors {
 		m := connector.Mirror{From: connector.Source{Password: value(input.From.PasswordSecret), Certificate: value(input.From.CertificateSecret)}}
+		m.From.TLS = input.From.TLS // carry.Copy omits false
 		carry.Copy(&m.From, input.From)
 		carry.Copy(&m, input)
 		s.Mirrors = append(s.Mirrors, m)
@@ -214,7 +216,12 @@ func (c Connectors) Check(ctx context.Context, req infer.CheckRequest) (infer.Ch
 	if keys, changed := c.env.update.WorkerLogins.Load(a.Cluster); changed && len(a.Mirrors) > 0 {
 		a.Pending = new(fmt.Sprintf("the workers' login now has these settings: %s", keys))
 	}
-	return infer.CheckResponse[ConnectorsArgs]{Inputs: a, Failures: lifecycle.CheckFailures(a.validate())}, nil
+	problems := a.validate()
+	// The stack file's existing set is refused earlier, and only by the commands that apply that file.
+	if c.env.Repair == nil && (a.Name != connector.StackSet || req.OldInputs.Len() == 0) {
+		problems = append(problems, a.Set().Exposures()...)
+	}
+	return infer.CheckResponse[ConnectorsArgs]{Inputs: a, Failures: lifecycle.CheckFailures(problems)}, nil
 }
 
 // deployment connects the set to its cluster.

@@ -3914,7 +3914,7 @@ type ClusterMirrorSource struct {
 	Mechanism *string `pulumi:"mechanism"`
 	// The name of the secret that holds the password of `user`.
 	Password *string `pulumi:"password"`
-	// Encrypts the connections. `caCertificate` and `certificate` imply it.
+	// Encrypts the connections. `caCertificate` and `certificate` imply it. Otherwise, `user` requires this key, and `false` accepts an unencrypted login.
 	Tls *bool `pulumi:"tls"`
 	// The SASL username.
 	User *string `pulumi:"user"`
@@ -3943,7 +3943,7 @@ type ClusterMirrorSourceArgs struct {
 	Mechanism pulumi.StringPtrInput `pulumi:"mechanism"`
 	// The name of the secret that holds the password of `user`.
 	Password pulumi.StringPtrInput `pulumi:"password"`
-	// Encrypts the connections. `caCertificate` and `certificate` imply it.
+	// Encrypts the connections. `caCertificate` and `certificate` imply it. Otherwise, `user` requires this key, and `false` accepts an unencrypted login.
 	Tls pulumi.BoolPtrInput `pulumi:"tls"`
 	// The SASL username.
 	User pulumi.StringPtrInput `pulumi:"user"`
@@ -4001,7 +4001,7 @@ func (o ClusterMirrorSourceOutput) Password() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterMirrorSource) *string { return v.Password }).(pulumi.StringPtrOutput)
 }
 
-// Encrypts the connections. `caCertificate` and `certificate` imply it.
+// Encrypts the connections. `caCertificate` and `certificate` imply it. Otherwise, `user` requires this key, and `false` accepts an unencrypted login.
 func (o ClusterMirrorSourceOutput) Tls() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v ClusterMirrorSource) *bool { return v.Tls }).(pulumi.BoolPtrOutput)
 }
@@ -10379,7 +10379,7 @@ type MirrorSource struct {
 	Mechanism *string `pulumi:"mechanism"`
 	// The key of the SASL password in the resource's secrets.
 	PasswordSecret *string `pulumi:"passwordSecret"`
-	// Whether connections are encrypted. caCertificate and certificateSecret imply it.
+	// Whether connections are encrypted. caCertificate and certificateSecret imply it. Otherwise, user requires this input, and false accepts an unencrypted login.
 	Tls *bool `pulumi:"tls"`
 	// The SASL username.
 	User *string `pulumi:"user"`
@@ -10407,7 +10407,7 @@ type MirrorSourceArgs struct {
 	Mechanism pulumi.StringPtrInput `pulumi:"mechanism"`
 	// The key of the SASL password in the resource's secrets.
 	PasswordSecret pulumi.StringPtrInput `pulumi:"passwordSecret"`
-	// Whether connections are encrypted. caCertificate and certificateSecret imply it.
+	// Whether connections are encrypted. caCertificate and certificateSecret imply it. Otherwise, user requires this input, and false accepts an unencrypted login.
 	Tls pulumi.BoolPtrInput `pulumi:"tls"`
 	// The SASL username.
 	User pulumi.StringPtrInput `pulumi:"user"`
@@ -10464,7 +10464,7 @@ func (o MirrorSourceOutput) PasswordSecret() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v MirrorSource) *string { return v.PasswordSecret }).(pulumi.StringPtrOutput)
 }
 
-// Whether connections are encrypted. caCertificate and certificateSecret imply it.
+// Whether connections are encrypted. caCertificate and certificateSecret imply it. Otherwise, user requires this input, and false accepts an unencrypted login.
 func (o MirrorSourceOutput) Tls() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v MirrorSource) *bool { return v.Tls }).(pulumi.BoolPtrOutput)
 }

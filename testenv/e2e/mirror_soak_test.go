@@ -23,11 +23,19 @@ func TestMirror_MigrateAndFailOver_Soak(t *testing.T) {
 	m := newClusterPair(t)
 	m.killsWorker = true
 	step(t, "migrate", m.migrate)
+	step(t, "skipped topic", m.skippedTopic)
 	step(t, "reverse", m.reverse)
 	step(t, "small message limit", m.smallMessageLimit)
 	step(t, "read denied", m.readDenied)
 	step(t, "share group", m.shareGroup)
 	step(t, "fail over", m.failOver)
+}
+
+// skippedTopic adds a topic that matches the mirror's pattern, and one of the default exclusions.
+func (m *clusterPair) skippedTopic(t *testing.T) {
+	m.old.mustOps(t, 0, "topic", "create", "orders-internal", "--partitions", "1", "--yes")
+	wantAll(t, m.next.mustOps(t, 10, "mirror", "status", "--require-safe").stdout, "exclusions skip orders-internal")
+	m.old.mustOps(t, 0, "topic", "delete", "orders-internal", "--yes-delete-data")
 }
 
 // fromNext returns the mirror of the secured cluster.

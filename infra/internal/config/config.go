@@ -730,8 +730,9 @@ type Mirror struct {
 type MirrorSource struct {
 	// Bootstrap lists brokers of the source as host:port, separated by commas. Required.
 	Bootstrap string `yaml:"bootstrap"`
-	// TLS encrypts the connections. `caCertificate` and `certificate` imply it.
-	TLS bool `yaml:"tls"`
+	// TLS encrypts the connections. `caCertificate` and `certificate` imply it. Otherwise, `user` requires this
+	// key, and `false` accepts an unencrypted login. Optional.
+	TLS *bool `yaml:"tls"`
 	// CACertificate is the PEM text of the CA that signs the source's certificates. Defaults to the public CAs.
 	CACertificate string `yaml:"caCertificate"`
 	// User is the SASL username. Optional.

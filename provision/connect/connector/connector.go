@@ -26,6 +26,9 @@ const (
 	StatusTopic  = Group + "-status"
 )
 
+// StackSet is the name of the stack file's set of connectors.
+const StackSet = "stack"
+
 // Undeclared is the expected state, in a drift report, of a connector that no set owns.
 const Undeclared = "no such connector (undeclared)"
 

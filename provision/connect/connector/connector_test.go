@@ -17,7 +17,10 @@ func exampleSet() Set {
 			{Name: "some", Class: "a.Sink", Config: map[string]string{"topics.regex": `shop\.public\..*`}},
 			{Name: "any", Class: "a.Sink", Config: map[string]string{"topics.regex": ".*"}, Read: []string{"prices.*"}},
 		},
-		Mirrors: []Mirror{{Name: "old", From: Source{Bootstrap: "old:9092", TLS: true, User: "u", Password: "old"}, Topics: []string{"orders.*", "pays"}, Groups: []string{".*"}}},
+		Mirrors: []Mirror{{
+			Name: "old", From: Source{Bootstrap: "old:9092", TLS: new(true), User: "u", Password: "old"},
+			Topics: []string{"orders.*", "pays"}, Groups: []string{".*"},
+		}},
 	}
 }
 

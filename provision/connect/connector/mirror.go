@@ -36,8 +36,9 @@ type Mirror struct {
 type Source struct {
 	// Bootstrap lists brokers as host:port, separated by commas.
 	Bootstrap string `json:"bootstrap"`
-	// TLS enables encryption. CACertificate, which is PEM text, and Certificate imply it.
-	TLS           bool   `json:"tls,omitempty"`
+	// TLS enables encryption. CACertificate, which is PEM text, and Certificate imply it. An explicit false allows a
+	// User without it.
+	TLS           *bool  `json:"tls,omitempty"`
 	CACertificate string `json:"caCertificate,omitempty"`
 	// User enables SASL. Password is the name of a secret, and Mechanism defaults to SCRAM-SHA-512.
 	User      string `json:"user,omitempty"`
@@ -78,7 +79,9 @@ func (m Mirror) CheckpointsTopic() string { return m.Name + ".checkpoints.intern
 func IsMirror(connector string) bool { return strings.HasPrefix(connector, mirrorPrefix) }
 
 // Encrypted reports whether connections to the source use TLS.
-func (s Source) Encrypted() bool { return s.TLS || s.CACertificate != "" || s.Certificate != "" }
+func (s Source) Encrypted() bool {
+	return (s.TLS != nil && *s.TLS) || s.CACertificate != "" || s.Certificate != ""
+}
 
 // SASLMechanism returns the mechanism with its default, or "" if the source does not use SASL.
 func (s Source) SASLMechanism() string {
@@ -105,6 +108,9 @@ func list(value string) (items []string) {
 // Connect's topics would give this cluster's workers the connectors of the source.
 const (
 	excludedTopics = `__.*,.*[-.]internal,.*\.replica,heartbeats,(weir-)?connect-(configs|offsets|status),weir-verify,weir-bench-.*`
+	// systemTopics is the part of excludedTopics that no application's topic matches.
+	systemTopics = `__.*,mm2-.*\.internal,.*\.checkpoints\.internal,` +
+		`(weir-)?connect-(configs|offsets|status),weir-verify,weir-bench-.*`
 	excludedGroups = `__.*,console-consumer-.*,connect-.*,weir-verify.*`
 	// excludedConfigs holds the settings that depend on the brokers, that Kafka 4 removed, or that would make a copy
 	// reject old records or change their timestamps.
@@ -232,6 +238,13 @@ func (s Source) secret(secrets map[string]string) map[string]string {
 // TopicFilter returns a function that reports whether the mirror copies a topic.
 func (m Mirror) TopicFilter() func(string) bool {
 	return filter(m.Topics, list(cmp.Or(m.Config["topics.exclude"], excludedTopics)))
+}
+
+// SkippedByDefault returns a function that reports whether an application's topic matches the mirror's patterns, but
+// is not copied, although the user has not excluded it.
+func (m Mirror) SkippedByDefault() func(string) bool {
+	wanted, copied := filter(m.Topics, list(systemTopics)), m.TopicFilter()
+	return func(name string) bool { return m.Config["topics.exclude"] == "" && wanted(name) && !copied(name) }
 }
 
 // GroupFilter returns a function that reports whether the mirror translates a group's offsets.

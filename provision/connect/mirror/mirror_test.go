@@ -174,3 +174,25 @@ func TestDecide(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckTopics_SkippedByDefault(t *testing.T) {
+	others := []string{
+		"orders-internal", "heartbeats", "audit.internal", "users.replica", "__consumer_offsets", "weir-verify",
+		"connect-offsets", connector.ConfigsTopic, "mm2-offset-syncs.eu.internal", "eu.checkpoints.internal",
+	}
+	for _, c := range []struct{ pattern, exclude, want string }{
+		{".*", "", "skip audit.internal, heartbeats, orders-internal, users.replica in the source"},
+		{"t|orders.*", "", "skip orders-internal in the source"},
+		{"t", "", ""},
+		{".*", "[^t].*", ""},
+	} {
+		o, s := healthy(), Status{}
+		o.Topics = []string{c.pattern}
+		o.Config = map[string]string{"topics.exclude": c.exclude}
+		o.source.others = others
+		s.checkTopics(o)
+		if got := strings.Join(s.Blockers, ";"); (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
+			t.Errorf("%s without %q: got %q, want %q", c.pattern, c.exclude, got, c.want)
+		}
+	}
+}

@@ -21,6 +21,8 @@ type side struct {
 	client sarama.Client
 	topics map[string]topic
 	ranges map[lag.Partition]lag.Range
+	// others lists the topics that are not selected.
+	others []string
 	// groups holds the committed offsets of the selected consumer groups. Only the status sets it.
 	groups map[string]lag.Positions
 	open   func(lag.Partition, maphash.Seed) partitionLog
@@ -101,6 +103,8 @@ func observeSide(client sarama.Client, selected func(string) bool) (s side, err 
 				t.id = base64.RawURLEncoding.EncodeToString(found.Uuid[:])
 			}
 			s.topics[found.Name] = t
+		} else {
+			s.others = append(s.others, found.Name)
 		}
 	}
 	return s, nil

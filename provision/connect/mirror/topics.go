@@ -19,8 +19,22 @@ func (o observation) recopyHint(name string) string {
 // checkTopics blocks the cutover for each topic whose copy cannot be complete, whatever its lag is.
 func (s *Status) checkTopics(o observation) {
 	s.blockOn(unmatched(o.Topics, slices.Collect(maps.Keys(o.source.topics))), "no topic that the mirror may describe in the source matches %s")
+	s.blockOn(o.skipped(), "the default exclusions skip %s in the source; "+
+		"set topics.exclude in the mirror's config to copy or to omit them (docs/mirrors.md#skipped-topics)")
 	s.blockEach(o.problems())
 	s.blockEach(o.settingProblems())
+}
+
+// skipped returns the sorted topics that the user may expect in this cluster, but that the mirror ignores.
+func (o observation) skipped() (names []string) {
+	isSkipped := o.SkippedByDefault()
+	for _, name := range o.source.others {
+		if isSkipped(name) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
 }
 
 // problems describes the topics that the mirror does not copy, or has not copied in full.

@@ -14,7 +14,7 @@ import (
 )
 
 // setName is the name of the stack file's set of connectors.
-const setName = "stack"
+const setName = connector.StackSet
 
 // Resources implements [component.Component].
 func (Component) Resources() map[string]declare.Func {
@@ -135,6 +135,7 @@ func mirrorInputs(mirrors []config.Mirror) weir.MirrorArray {
 	all := weir.MirrorArray{}
 	for _, m := range mirrors {
 		from := weir.MirrorSourceArgs{PasswordSecret: declare.OptionalString(m.From.Password), CertificateSecret: declare.OptionalString(m.From.Certificate)}
+		from.Tls = pulumi.BoolPtrFromPtr(m.From.TLS) // carry.Copy omits false
 		carry.Copy(&from, m.From)
 		args := weir.MirrorArgs{From: from}
 		carry.Copy(&args, m)

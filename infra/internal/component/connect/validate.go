@@ -2,9 +2,7 @@ package connect
 
 import (
 	"fmt"
-	"maps"
 	"slices"
-	"strings"
 
 	"weir/infra/internal/component"
 	"weir/infra/internal/config"
@@ -13,7 +11,6 @@ import (
 	"weir/provision/connect/connector"
 	"weir/provision/kafka"
 	"weir/provision/kafka/data/internaltopic"
-	"weir/provision/machine/properties"
 )
 
 // Validate implements [component.Component].
@@ -75,9 +72,12 @@ func (Component) Settings(c config.Config) map[string]component.Settings {
 	return all
 }
 
-// Warn warns about plaintext secrets, and about connectors for which no ACLs can be derived.
+// Warn reports exposed secrets, and connectors for which no ACLs can be derived.
 func (Component) Warn(c config.Config, w *component.Warnings) {
 	w.Permissions = append(w.Permissions, validate.PlaintextSecrets("connect", c.Connect.JVMOptions)...)
+	for _, p := range c.ConnectorSet().Exposures() {
+		w.Unsafe.Add("connect."+p.Path, "%s", p.Message)
+	}
 	for i, m := range c.Connect.Mirrors {
 		if j := slices.IndexFunc(m.Topics, connector.NeedsWildcard); j >= 0 && hasUser(c) {
 			w.Permissions.Add(fmt.Sprintf("connect.mirrors[%d].topics[%d]", i, j), "has no fixed prefix, so the workers get ACLs for all topics")
@@ -85,11 +85,6 @@ func (Component) Warn(c config.Config, w *component.Warnings) {
 	}
 	for i, one := range c.ConnectorSet().Connectors {
 		at := fmt.Sprintf("connect.connectors[%d]", i)
-		for _, key := range slices.Sorted(maps.Keys(one.Config)) {
-			if value := one.Config[key]; value != "" && !strings.Contains(value, "${") && properties.Sensitive(key, value) {
-				w.Permissions.Add(config.JoinPath(at+".config", key), "appears to contain a secret, which would be stored unencrypted in Kafka; move it to secrets (docs/connect.md#secrets)")
-			}
-		}
 		switch sink := connector.IsSink(one.Config); {
 		case !hasUser(c):
 		case sink && len(one.Reads()) == 0:

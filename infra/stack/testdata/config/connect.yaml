@@ -12,7 +12,7 @@ config:
       heap: 1g
       config: {offset.flush.timeout.ms: 9000}
       connectors:
-        - {name: files, class: example.FileSource, config: {api.password: typed-in}}
+        - {name: files, class: example.FileSource, config: {api.url: "https://example.com"}}
         - {name: copy, class: example.Sink, tasks: 2, config: {topics: orders, batch.size: 100}}
       mirrors:
         - {name: old, from: {bootstrap: "10.0.1.5:9092", tls: true}, topics: ["orders.*"], groups: [".*"]}
