@@ -55,9 +55,7 @@ value is set, so that the topic accepts writes while one broker is down. To over
 				if view, err = s.View(ctx); err != nil {
 					return err
 				}
-				if brokers = appclient.KnownBrokers(view); replicas == 0 && brokers < 3 {
-					a.Console.Warn("found only " + phrase.Count(brokers, "broker") + "; if others are down, set --replication-factor")
-				}
+				brokers = appclient.KnownBrokers(view)
 			}
 			want.ReplicationFactor = int16(cmp.Or(replicas, min(3, brokers)))
 			if problems := kafka.ValidateTopic(want, brokers, known.Version); len(problems) > 0 {
@@ -65,6 +63,11 @@ value is set, so that the topic accepts writes while one broker is down. To over
 			}
 			if err := internaltopic.CheckCreate(want.Name, want.Partitions, want.Config); err != nil {
 				return exit.Usage(err)
+			}
+			if s.IsClient() && replicas == 0 && brokers < 3 {
+				if err := a.checkAllBrokersFound(ctx, s, view, want); err != nil {
+					return err
+				}
 			}
 			a.warnFewReplicas(want, brokers)
 			if internaltopic.Is(want.Name) {
