@@ -39,6 +39,7 @@ var coverage = []struct{ feature, tests string }{
 	{"Random sequences of commands, compared with the acknowledged records", "TestRandom, TestDays_KRaft_Soak, TestDays_ZooKeeper_Soak, TestDays_Pulumi_Soak"},
 	{"The preview matches the update", "TestRandom, Preview_MatchesUp"},
 	{"The counts of expiring records, and harmful settings", "TestExpiry_Soak, TestHarmfulSettings_Soak, TestSettings_DeadAdvertisedAddress_Soak"},
+	{"A wrong clock on the workstation, and imports of old records", "TestRetention_UsesClusterTime_Soak"},
 	{"Drift and `ops repair`", smoke + "/alert and repair, Drift_ReportedAndRepairedWithMinimalRestarts, TestRepair_Soak, TestManual_GoExampleRuns_Soak, TestProgram_LowLevelRepair_Soak"},
 	{"Faults in `ops status`, `doctor` and `verify`", "Verify_ReportsFaults, TestHealth_CommandsAgree_Soak, TestDamage_UnfinishedSetup_Soak"},
 	{"Damaged replicas and controllers, and harmful dynamic settings", "TestDamage_CombinedNodes_Soak, TestDamage_DedicatedControllers_Soak, TestDamage_ZooKeeper_Soak"},

@@ -272,6 +272,7 @@ func (c reassignCluster) warnsAboutRackSpread(t *testing.T) {
 
 func (c reassignCluster) readsForeignTimestamps(t *testing.T) {
 	c.create(t, "times", 0, []int32{1})
+	c.run(t, 0, "topic alter times --config retention.ms=-1 --yes")
 	produce := c.command(t.Context(), "console", "producer", "times", "-f", "json", "--stack", c.stack)
 	produce.Stdin = strings.NewReader(`{"value":"1","time":"2026-03-04 10:00:00Z"}` + "\n" + `{"value":"2","time":"2026-03-04T10:00:00+0000"}` + "\n")
 	if out, err := produce.CombinedOutput(); err != nil {

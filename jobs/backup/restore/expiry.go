@@ -2,6 +2,7 @@ package restore
 
 import (
 	"context"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,6 +29,14 @@ func retentionLimit(settings map[string]string, name string) (int64, bool) {
 	return limit, err == nil && limit >= 0 && strings.Contains(settings["cleanup.policy"], "delete")
 }
 
+// retentionTime returns the latest time, in milliseconds, at which Kafka may be applying retention.ms.
+func (r Request) retentionTime() int64 {
+	if r.TimeUnknown {
+		return math.MaxInt64 / 2 // leaves room for the subtraction of a negative timestamp
+	}
+	return r.Now().UnixMilli()
+}
+
 // planExpiry estimates from the backup, because the records are not in Kafka yet.
 func (r Request) planExpiry(ctx context.Context, t *Topic) error {
 	p, final, size := t.point, t.marker.Limits, t.point.source.RecordBytes()
@@ -37,7 +46,7 @@ func (r Request) planExpiry(ctx context.Context, t *Topic) error {
 		}
 	}
 	if limit, ok := retentionLimit(final, "retention.ms"); ok {
-		records, err := p.olderThan(ctx, r.Archive, r.Now().UnixMilli()-limit)
+		records, err := p.olderThan(ctx, r.Archive, r.retentionTime()-limit)
 		if err != nil {
 			return err
 		}

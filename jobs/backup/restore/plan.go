@@ -41,7 +41,9 @@ type Request struct {
 	NoGroups       bool
 	// SkipDamaged accepts the losses from damaged objects, and AcceptDataLoss all others.
 	SkipDamaged, AcceptDataLoss bool
-	Now                         func() time.Time
+	// Now returns the cluster's time. If TimeUnknown is set, any record may be beyond retention.ms.
+	Now         func() time.Time
+	TimeUnknown bool
 	// OnCreated, if set, receives the topics that Run has created, before any record is written.
 	OnCreated func(topics []string)
 }

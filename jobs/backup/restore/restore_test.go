@@ -104,6 +104,7 @@ func TestRestore(t *testing.T) {
 		{"no groups", func(f *fixture) { f.target.Members["shop"], f.request.NoGroups = true, true }, "=abc "},
 		{"unknown rename", func(f *fixture) { f.request.Rename = map[string]string{"order": "x"} }, "not among the restored topics"},
 		{"older than the retention", func(f *fixture) { f.Sleep(8 * 24 * time.Hour) }, "[retention.ms=604800000] map[retention.ms:-1]"},
+		{"unknown time", func(f *fixture) { f.request.TimeUnknown = true }, "604800000] map[retention.ms:-1]"},
 		{"larger than the retention", func(f *fixture) { f.target.Create("orders", 2, map[string]string{"retention.bytes": "10"}) }, "[retention.bytes=10] map[retention.bytes:-1]"},
 		{"deleted with buffered records", func(f *fixture) {
 			f.Produce("orders", "d")

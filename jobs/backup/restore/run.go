@@ -214,7 +214,8 @@ func (r Request) restoreSettings(ctx context.Context, t *Topic, positions []posi
 		t.Warnings = append(t.Warnings, "the topic has the settings of an earlier, unfinished restore; check its records, retention and cleanup policy")
 	}
 	for _, p := range positions {
-		used["retention.ms"], used["retention.bytes"] = max(used["retention.ms"], r.Now().UnixMilli()-p.Oldest), max(used["retention.bytes"], p.Bytes)
+		used["retention.ms"] = max(used["retention.ms"], r.retentionTime()-p.Oldest)
+		used["retention.bytes"] = max(used["retention.bytes"], p.Bytes)
 	}
 	for _, name := range slices.Sorted(maps.Keys(used)) {
 		if limit, ok := retentionLimit(t.marker.Limits, name); ok && used[name] > limit {

@@ -23,3 +23,11 @@ func ParsePast(text string, now time.Time) (time.Time, error) {
 	}
 	return time.Time{}, fmt.Errorf("invalid time %q: expected a timestamp (2006-01-02T15:04:05Z) or a duration before now (90m, 7d)", text)
 }
+
+// IsRelative reports whether the result of [ParsePast] depends on the current time.
+func IsRelative(text string) bool {
+	epoch := time.Unix(0, 0)
+	first, _ := ParsePast(text, epoch) // an invalid text is always zero
+	second, _ := ParsePast(text, epoch.AddDate(1, 0, 0))
+	return !first.Equal(second)
+}

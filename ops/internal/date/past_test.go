@@ -23,3 +23,13 @@ func TestParsePast(t *testing.T) {
 		}
 	}
 }
+
+func TestIsRelative(t *testing.T) {
+	for text, want := range map[string]bool{
+		"90m": true, "7d": true, "15:04": true, "2026-01-02": false, "2026-01-02T15:04:05Z": false,
+	} {
+		if got := IsRelative(text); got != want {
+			t.Errorf("%s: got %t, want %t", text, got, want)
+		}
+	}
+}

@@ -179,7 +179,8 @@ the producer stops, reports how many records were acknowledged, and exits with s
 With --key and a comma or semicolon as the separator, keys and values can be quoted as in CSV.
 
 With -f json, every record must have a value field; use null for a tombstone. The JSON output of
-ops console consumer, kcat -J and rpk is accepted as input.`,
+ops console consumer, kcat -J and rpk is accepted as input. The producer stops before a record with
+a timestamp if the topic's retention would delete it immediately, or if that cannot be checked.`,
 		Example: `  echo hello | ops console producer clicks
   ops console producer clicks --key --separator , <clicks.csv
   echo '{"key":"a","value":"1","headers":[{"key":"h","value":"x"}]}' | ops console producer clicks -f json`,
@@ -190,6 +191,7 @@ ops console consumer, kcat -J and rpk is accepted as input.`,
 	f.Int32VarP(&partition, "partition", "p", 0, "produce all records to this partition")
 	f.StringVar(&key, "with-key", "", "default `key` for records without a key")
 	f.StringToStringVar(&headers, "header", nil, "headers to add to every record, as `name=value` pairs")
+	f.BoolVar(&w.AllowExpiry, "yes-delete-data", false, "write records even if they expire immediately")
 	f.BoolVar(&jvm, "jvm", false, "run kafka-console-producer.sh on a broker machine")
 	f.StringVar(&machine, "machine", "", "machine to use with --jvm (default: the first broker machine)")
 	_ = c.RegisterFlagCompletionFunc("machine", a.CompleteMachine)
@@ -212,6 +214,7 @@ ops console consumer, kcat -J and rpk is accepted as input.`,
 			return err
 		}
 		defer s.Close()
+		w.AllowExpiry = w.AllowExpiry || !s.Cluster.RequiresConfirmation()
 		return a.LogSession(c.Context(), func(*runlog.Log) error { return a.produce(c.Context(), s, w, jvm, machine) })
 	}
 	return c

@@ -28,7 +28,8 @@ func (a commands) deleteRecordsCommand() *cobra.Command {
 --yes-delete-data, also delete them. The counts are of offsets, so they include transaction markers.
 
 With --before-time, each partition is cut at its first record with that or a later timestamp, so
-older records that follow it are kept. --before-time 0s empties the topic.`,
+older records that follow it are kept. A duration counts back from the cluster's time, and
+--before-time 0s empties the topic.`,
 		Example: `  ops topic delete-records clicks --before-time 7d --dry-run
   ops topic delete-records clicks --partition 2 --before-offset 1200 --yes-delete-data`,
 		Args: app.ExactlyOne, ValidArgsFunction: a.CompleteFirst(Names),
@@ -43,15 +44,12 @@ older records that follow it are kept. --before-time 0s empties the topic.`,
 	c.MarkFlagsOneRequired("before-offset", "before-time")
 	c.MarkFlagsMutuallyExclusive("before-offset", "before-time")
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
-		var before time.Time
 		if *when != "" {
-			before, err = date.ParsePast(*when, a.Console.Now())
+			_, err = date.ParsePast(*when, a.Console.Now())
 		}
 		switch {
 		case err != nil:
 			return exit.Usage(err)
-		case before.After(a.Console.Now()):
-			return exit.Usage(fmt.Errorf("--before-time %s is in the future", *when))
 		case *offset < 0:
 			return exit.Usage(errors.New("--before-offset must not be negative"))
 		case internaltopic.Is(args[0]):
@@ -64,6 +62,10 @@ older records that follow it are kept. --before-time 0s empties the topic.`,
 			if err := checkDeletePolicy(ctx, s, args[0]); err != nil {
 				return err
 			}
+			before, err := a.deletionTime(ctx, s, *when)
+			if err != nil {
+				return err
+			}
 			d, err := topic.PlanDeletion(ctx, s, args[0], *ids, *offset, before)
 			if err != nil {
 				return err
@@ -72,6 +74,28 @@ older records that follow it are kept. --before-time 0s empties the topic.`,
 		})
 	}
 	return c
+}
+
+// deletionTime resolves a valid --before-time by the cluster's clock. It returns zero if the flag is unset.
+func (a commands) deletionTime(ctx context.Context, s *opsconn.Session, when string) (time.Time, error) {
+	if when == "" {
+		return time.Time{}, nil
+	}
+	clock, clockErr := s.Clock(ctx)
+	now := a.Console.Now().Add(clock.MinOffset)
+	before, err := date.ParsePast(when, now)
+	if err != nil {
+		return before, exit.Usage(err)
+	}
+	// No clock can make 0s delete more than it asks for, which is everything.
+	if clockErr != nil && date.IsRelative(when) && !before.Equal(now) {
+		err := fmt.Errorf("cannot resolve --before-time %s: %w", when, clockErr)
+		return before, hint.Wrap(err, "pass a date and time, such as 2006-01-02T15:04:05Z, or use --before-offset")
+	}
+	if before.After(a.Console.Now().Add(clock.MaxOffset)) {
+		return before, exit.Usage(fmt.Errorf("--before-time %s is in the future", when))
+	}
+	return before, nil
 }
 
 // checkDeletePolicy returns an error if Kafka would reject the deletion. If the policy cannot be read, Kafka decides.

@@ -51,6 +51,7 @@ type Admin struct {
 	descriptions batch[string, ExistingTopic]
 	users        batch[string, access.User]
 	creations    batch[kafka.Topic, struct{}]
+	clocks       batch[struct{}, Clock]
 	// sentinel names a topic that existed in the last listing of all topics. A starting broker reports every topic as
 	// unknown, so that result is conclusive only in a response that also has an existing topic.
 	sentinel atomic.Pointer[string]

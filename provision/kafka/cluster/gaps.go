@@ -141,7 +141,14 @@ func (a *Admin) compareReplicas(ctx context.Context, brokers map[int32]string, p
 			}
 		}
 	}
-	logs, unread := fromReplicas(ctx, a, brokers, suspects.partitions(), a.readRetained)
+	if len(suspects) == 0 {
+		return nil, err
+	}
+	clock, clockErr := a.Clock(ctx)
+	read := func(b *sarama.Broker, held []rawrequest.Partition) (map[rawrequest.Partition]retained, error) {
+		return a.readRetained(b, held, clock.Latest(), clockErr)
+	}
+	logs, unread := fromReplicas(ctx, a, brokers, suspects.partitions(), read)
 	for _, g := range suspects {
 		leader, hasLeader := logs[replica{g.Partition.Key(), g.Partition.Leader}]
 		follower, hasFollower := logs[replica{g.Partition.Key(), g.Broker}]

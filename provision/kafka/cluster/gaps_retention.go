@@ -62,8 +62,11 @@ func retainedBy(settings adminapi.ConfigResult) retained {
 	}
 }
 
-// readRetained describes some of a broker's replicas. It omits deleted replicas.
-func (a *Admin) readRetained(b *sarama.Broker, held []rawrequest.Partition) (map[rawrequest.Partition]retained, error) {
+// readRetained describes some of a broker's replicas. It omits deleted replicas. If the cluster's time is
+// unknown, it returns nowErr unless no topic has a time limit.
+func (a *Admin) readRetained(
+	b *sarama.Broker, held []rawrequest.Partition, now time.Time, nowErr error,
+) (map[rawrequest.Partition]retained, error) {
 	topics := map[string]retained{}
 	for _, p := range held {
 		topics[p.Topic] = retained{}
@@ -73,12 +76,16 @@ func (a *Admin) readRetained(b *sarama.Broker, held []rawrequest.Partition) (map
 		if topics[r.Subject.Name] = retainedBy(r); !errors.Is(r.Err, sarama.ErrUnknownTopicOrPartition) {
 			err = cmp.Or(err, r.Err)
 		}
+		if topics[r.Subject.Name].maxMillis < math.MaxInt64 {
+			err = cmp.Or(err, nowErr)
+		}
 	}
 	if err != nil {
 		return nil, err
 	}
-	now := time.Now().Add(expiryMargin).UnixMilli()
-	first, _, err := rawrequest.OffsetsAt(b, a.replicaRequest(), held, func(p rawrequest.Partition) int64 { return max(0, now-topics[p.Topic].maxMillis) })
+	first, _, err := rawrequest.OffsetsAt(b, a.replicaRequest(), held, func(p rawrequest.Partition) int64 {
+		return max(0, now.Add(expiryMargin).UnixMilli()-topics[p.Topic].maxMillis)
+	})
 	disk, _ := adminapi.ReadDisk(b, held...) // the sizes stay unknown
 	all := map[rawrequest.Partition]retained{}
 	for p, at := range first {

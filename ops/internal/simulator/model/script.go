@@ -71,6 +71,7 @@ var (
 		"create the hook marker":                      script.createHookMarker,
 		"read the start check's wait":                 script.readWait,
 		"read the high watermarks of earlier crashes": script.succeed,
+		"read the clock":                              script.readClock,
 		"read the hook marker":                        script.readHookMarker,
 		"remove the hook marker":                      script.removeHookMarker,
 		// These print nothing for valid files, and without clients.
@@ -257,9 +258,14 @@ func (script) succeed() {}
 
 func (s script) printEnd() { s.row("end") }
 
+func (s script) readClock() {
+	now := time.Now()
+	s.row("clock", fmt.Sprintf("%d.%09d", now.Unix(), now.Nanosecond()))
+}
+
 // preflight reports only the facts that the checks require.
 func (s script) preflight() {
-	s.row("clock", fmt.Sprintf("%d.%09d", time.Now().Unix(), time.Now().Nanosecond()))
+	s.readClock()
 	s.row("java", "/usr/bin/java", "17.0.15")
 	s.printEnd()
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"strconv"
+	"sync"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -51,6 +52,8 @@ type ProduceOptions struct {
 	Key     *string
 	Headers []sarama.RecordHeader
 	Format  Format
+	// AllowExpiry writes records even if the topic's retention would delete them immediately.
+	AllowExpiry bool
 }
 
 // Written counts the acknowledged and failed records.
@@ -69,7 +72,9 @@ type writer struct {
 	declared bool
 	// limitDenied is true if limit is only the default, because the client may not read the topic's settings.
 	limitDenied bool
-	inFlight    flight
+	// retention reads the topic's limits on first use.
+	retention func() *retention
+	inFlight  flight
 	Written
 	// err is the first error, which stops the run.
 	err error
@@ -122,6 +127,7 @@ func Produce(ctx context.Context, s *opsconn.Session, w ProduceOptions, in io.Re
 		return Written{}, err
 	}
 	run := &writer{ProduceOptions: w, producer: producer, limit: limit, limitDenied: opsconn.IsDenied(limitErr), declared: declares(s, w.Topic)}
+	run.retention = sync.OnceValue(func() *retention { return readRetention(ctx, s, w.Topic, len(partitions)) })
 	run.loop(ctx, w.Format.lines(ctx, in))
 	if late, ok := errors.AsType[*lateError](run.err); ok && ctx.Err() == nil {
 		late.why = diagnoseTopic(ctx, s, w.Topic)
@@ -259,6 +265,12 @@ func (w *writer) next(one input, open bool, n int) *sarama.ProducerMessage {
 	if size := m.ByteSize(recordFormatVersion); size > w.limit {
 		w.stop(w.tooLarge(n, size))
 		return nil
+	}
+	if !m.Timestamp.IsZero() && !w.AllowExpiry {
+		if err := w.retention().admit(m); err != nil {
+			w.stop(fmt.Errorf("line %d: %w", n, err))
+			return nil
+		}
 	}
 	m.Metadata = &delivery{line: n, bytes: m.ByteSize(recordFormatVersion)}
 	return m

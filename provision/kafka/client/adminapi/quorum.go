@@ -48,6 +48,8 @@ type Quorum struct {
 	Observers []QuorumReplica `json:"observers,omitempty"`
 	// LeaderPorts holds the ports of the leader's controller listeners, by name. Kafka before 3.9 does not report them.
 	LeaderPorts map[string]uint16 `json:"-"`
+	// Time is the leader's clock during the request, or zero if it is not reported.
+	Time time.Time `json:"-"`
 }
 
 // Has reports whether a node is a voter or an observer.
@@ -128,6 +130,9 @@ func quorumOf(p kmsg.DescribeQuorumResponseTopicPartition, nodes []kmsg.Describe
 		if v.ReplicaID == p.LeaderID {
 			now = v.LastCaughtUpTimestamp
 		}
+	}
+	if now > 0 {
+		q.Time = time.UnixMilli(now)
 	}
 	read := func(all []kmsg.DescribeQuorumResponseTopicPartitionReplicaState) (replicas []QuorumReplica) {
 		for _, r := range all {

@@ -96,7 +96,7 @@ func TestTopicChange(t *testing.T) {
 			if !c.first {
 				change.Applied = &kafka.Topic{Config: parse(c.applied)}
 			}
-			if all, err := change.Predict(t.Context(), b.Admin(t)); err != nil || summary(all) != c.want {
+			if all, err := change.Predict(t.Context(), adminOf(t, b)); err != nil || summary(all) != c.want {
 				t.Errorf("got %q (%v), %v; want %q", summary(all), all, err, c.want)
 			}
 		})
@@ -125,8 +125,8 @@ func TestBrokerChange(t *testing.T) {
 			b := kafkatest.StartTopicBroker(t)
 			b.Configure(cluster.SettingSources{ClusterWide: parse(c.dynamic)})
 			b.Put("t", kafkatest.Log{Ages: ages, Config: parse(c.topic)})
-			planned := toFile(c.file).Predict(t.Context(), b.Admin(t))
-			checked, err := toFile(c.file).PredictOn(t.Context(), b.Admin(t), 1)
+			planned := toFile(c.file).Predict(t.Context(), adminOf(t, b))
+			checked, err := toFile(c.file).PredictOn(t.Context(), adminOf(t, b), 1)
 			if err != nil || summary(planned) != c.want || summary(checked) != c.want {
 				t.Errorf("got %q and %q, %v; want %q", summary(planned), summary(checked), err, c.want)
 			}
@@ -156,7 +156,7 @@ func TestBrokerChange_Strict(t *testing.T) {
 			b.Configure(cluster.SettingSources{File: parse(c.running)})
 			b.Put(c.topic, kafkatest.Log{Ages: ages, Config: parse(c.config)})
 			change.Strict = true
-			all := change.Predict(t.Context(), b.Admin(t))
+			all := change.Predict(t.Context(), adminOf(t, b))
 			if summary(all) != c.want {
 				t.Errorf("got %q (%v), want %q", summary(all), all, c.want)
 			}
@@ -182,8 +182,9 @@ func TestTopicChange_InheritsPlannedDefaults(t *testing.T) {
 	b.Put("t", kafkatest.Log{Ages: ages, Config: current.Config})
 	brokers := toFile("log.retention.hours=24")
 	brokers.Planned = new(expiry.Planned)
-	brokers.Predict(t.Context(), b.Admin(t))
-	all, err := expiry.TopicChange{Current: current, Applied: &current, Planned: brokers.Planned}.Predict(t.Context(), b.Admin(t))
+	brokers.Predict(t.Context(), adminOf(t, b))
+	change := expiry.TopicChange{Current: current, Applied: &current, Planned: brokers.Planned}
+	all, err := change.Predict(t.Context(), adminOf(t, b))
 	if err != nil || summary(all) != "3/4" {
 		t.Errorf("got %v, %v; want 3 of 4 records", all, err)
 	}
@@ -192,7 +193,8 @@ func TestTopicChange_InheritsPlannedDefaults(t *testing.T) {
 func TestConsent_ErrorHasLinesThatKeepSettings(t *testing.T) {
 	b := kafkatest.StartTopicBroker(t)
 	b.Put("t", kafkatest.Log{Ages: ages})
-	all, err := expiry.TopicChange{Current: kafka.Topic{Name: "t", Config: parse("cleanup.policy=compact,delete retention.ms=-1")}}.Predict(t.Context(), b.Admin(t))
+	current := kafka.Topic{Name: "t", Config: parse("cleanup.policy=compact,delete retention.ms=-1")}
+	all, err := expiry.TopicChange{Current: current}.Predict(t.Context(), adminOf(t, b))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -216,7 +218,7 @@ func TestPredictOn_ClusterWideSettingAffectsOtherBrokers(t *testing.T) {
 	b.Put("t", kafkatest.Log{Ages: ages, MovingTo: []int32{2}})
 	files := map[int32]map[string]string{1: parse("log.retention.hours=-1"), 2: parse("log.retention.hours=24")}
 	change := expiry.BrokerChange{Brokers: []int32{1, 2}, Applied: files, Edit: func(id int32, s *cluster.SettingSources) { *s = cluster.SettingSources{File: files[id]} }}
-	if all, err := change.PredictOn(t.Context(), b.Admin(t), 1); err != nil || summary(all) != "3/4 refused" {
+	if all, err := change.PredictOn(t.Context(), adminOf(t, b), 1); err != nil || summary(all) != "3/4 refused" {
 		t.Errorf("got %v, %v; want a refusal for the replica on broker 2", all, err)
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"time"
+	"sync"
 
 	"github.com/IBM/sarama"
 
@@ -78,6 +78,8 @@ type logs struct {
 	start, end, sizes map[string]int64
 	// firstKept holds, for each age, the first offset that is not older, or -1.
 	firstKept map[int64]map[string]int64
+	// undated holds the ages that are missing from firstKept because the cluster's time is unknown.
+	undated map[int64]bool
 }
 
 // measure returns the refusals, and the expiries of the topics that have records or are adopted. If strict is set, written changes need consent too.
@@ -113,18 +115,28 @@ func readLogs(ctx context.Context, admin *cluster.Admin, v cluster.View, topics 
 		return admin.LeaderOffsets(ctx, v, of, when)
 	}
 	l := logs{start: offsets(all, sarama.OffsetOldest), end: offsets(all, sarama.OffsetNewest), sizes: admin.LeaderSizes(ctx, v, all), firstKept: map[int64]map[string]int64{}}
+	l.undated = map[int64]bool{}
+	readClock := sync.OnceValues(func() (cluster.Clock, error) { return admin.Clock(ctx) })
 	for age, of := range byAge {
-		switch oldest := time.Now().UnixMilli() - age; {
-		case oldest <= 0: // a negative timestamp would have a special meaning
+		switch {
+		case age == unlimited || !slices.ContainsFunc(of, l.hasRecords):
 			l.firstKept[age] = l.start
 		case age == 0 || !admin.Version().Features.Has(kafka.AdminProtocol): // older versions have no record timestamps
 			l.firstKept[age] = l.end
 		default:
-			l.firstKept[age] = offsets(of, oldest)
+			clock, err := readClock()
+			if err != nil {
+				l.undated[age] = true
+				continue
+			}
+			// A negative timestamp would have a special meaning.
+			l.firstKept[age] = offsets(of, max(0, clock.Latest().UnixMilli()-age))
 		}
 	}
 	return l
 }
+
+func (l logs) hasRecords(p cluster.Partition) bool { return l.end[p.String()] > l.start[p.String()] }
 
 func (l logs) expiry(t affected) Expiry {
 	e := Expiry{Topic: t.name, Settings: t.settings(), Adopted: t.adopted}
@@ -140,6 +152,8 @@ func (l logs) expiry(t affected) Expiry {
 			e.Unwritten = e.Unwritten || unwritten > 0 || t.lasting && p.unwritten.shortens || p.unwritten.uncountable != ""
 			if p.all.uncountable != "" {
 				e.Uncountable, e.Unknown = true, "weir cannot count the "+p.all.uncountable
+			} else if l.undated[p.all.age] && !e.Uncountable {
+				e.Unknown = cluster.ErrUnknownTime.Error()
 			}
 		}
 	}
@@ -155,6 +169,9 @@ func (l logs) due(partition string, c cut, tiered bool) (records int64, known bo
 	start, hasStart := l.start[partition]
 	end, hasEnd := l.end[partition]
 	kept, hasKept := l.firstKept[c.age][partition]
+	if l.undated[c.age] { // any record may be too old
+		kept, hasKept = end, true
+	}
 	size, hasSize := l.sizes[partition]
 	if kept < 0 || c.size != unlimited && (tiered || !hasSize) {
 		kept = end

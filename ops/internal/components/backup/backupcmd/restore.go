@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -88,6 +89,12 @@ func (a commands) restore(ctx context.Context, o backup.Opened, r restore.Reques
 	}
 	defer closePool()
 	r.Archive, r.Client = o.Archive, c
+	clock, err := o.Session.Clock(ctx)
+	if err != nil {
+		r.TimeUnknown = true
+		a.Console.Warn(err.Error() + ", so all restored records count as older than retention.ms")
+	}
+	r.Now = func() time.Time { return a.Console.Now().Add(clock.MaxOffset) }
 	r.OnCreated = func(topics []string) { a.KeepOwnership(ctx, o.Session, topics...) }
 	plan, err := a.plan(ctx, o, &r)
 	if err != nil {
