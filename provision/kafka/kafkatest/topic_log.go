@@ -20,6 +20,8 @@ type Log struct {
 	Config map[string]string
 	// Ages holds the age of each record, by offset. A record has 100 bytes.
 	Ages []time.Duration
+	// Deleted is the number of records at the start of Ages that the log no longer has.
+	Deleted int64
 	// MovingTo lists the brokers that replace this one in a reassignment.
 	MovingTo []int32
 	// Leaderless makes requests for offsets fail.
@@ -92,7 +94,9 @@ func (b *TopicBroker) listOffsets(request *kmsg.ListOffsetsRequest, r *kmsg.List
 			p.ErrorCode = int16(sarama.ErrNotLeaderForPartition)
 		case when == sarama.OffsetNewest:
 			p.Offset = int64(len(l.Ages))
-		case when != sarama.OffsetOldest:
+		case when == sarama.OffsetOldest:
+			p.Offset = l.Deleted
+		default:
 			p.Offset = int64(slices.IndexFunc(l.Ages, func(age time.Duration) bool { return age <= time.Since(time.UnixMilli(when)) }))
 		}
 		r.Topics = append(r.Topics, kmsg.ListOffsetsResponseTopic{Topic: t.Topic, Partitions: []kmsg.ListOffsetsResponseTopicPartition{p}})

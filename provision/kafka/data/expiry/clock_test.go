@@ -2,7 +2,6 @@ package expiry_test
 
 import (
 	"errors"
-	"fmt"
 	"testing"
 	"time"
 
@@ -14,25 +13,19 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-// machineAhead returns a machine whose clock is ahead of this host's.
-func machineAhead(by time.Duration) remote.Runner {
-	printTime := func(remote.Script, []byte) (remote.Result, error) {
-		return remote.Result{Stdout: fmt.Appendf(nil, "clock\t%d\n", time.Now().Add(by).Unix())}, nil
-	}
-	return remotetest.New("m").On(remotetest.Step(cluster.ClockStep), printTime)
-}
-
 // adminOf returns a client of a broker whose machine has the right time.
 func adminOf(t *testing.T, b *kafkatest.TopicBroker) *cluster.Admin {
 	admin := b.Admin(t)
-	admin.Machines().All = []remote.Runner{machineAhead(0)}
+	admin.Machines().All = []remote.Runner{kafkatest.MachineAhead(0)}
 	return admin
 }
 
 func TestTopicChange_UsesClusterTime(t *testing.T) {
 	const oneHour = "retention.ms=3600000"
 	type machines = []remote.Runner
-	right, ahead, behind := machineAhead(0), machineAhead(2*time.Hour), machineAhead(-2*time.Hour)
+	right := kafkatest.MachineAhead(0)
+	ahead := kafkatest.MachineAhead(2 * time.Hour)
+	behind := kafkatest.MachineAhead(-2 * time.Hour)
 	down := remotetest.New("down").On(remotetest.Any(), remotetest.Unreachable(errors.New("no route")))
 	garbled := remotetest.New("garbled").On(remotetest.Any(), remotetest.Stdout("clock\tnoon\n"))
 	recent, old := []time.Duration{time.Minute}, []time.Duration{90 * time.Minute}
