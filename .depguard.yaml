@@ -15,11 +15,17 @@ wire:
   listMode: lax
   deny:
     weir/: jobs import provision/kafka/client/rawrequest, so it must not depend on any other weir package
+certificate-list:
+  files: ["**/provision/kafka/security/clientcert/**"]
+  listMode: lax
+  allow: [weir/provision/kafka/client/rawrequest$]
+  deny:
+    weir/: jobs import provision/kafka/security/clientcert, so it must not depend on the rest of the deployment code
 jobs:
   files: ["**/jobs/**"]
   listMode: lax
-  # provision/kafka/client/rawrequest is the one package that jobs share with the deployment code.
-  allow: [weir/provision/kafka/client/rawrequest$, weir/testenv/golden, weir/testenv/child]
+  # Jobs share only these two packages with the deployment code.
+  allow: [weir/provision/kafka/client/rawrequest$, weir/provision/kafka/security/clientcert$, weir/testenv/golden, weir/testenv/child]
   deny:
     weir/infra: jobs run on the cluster and must not depend on the deployment code
     weir/ops: jobs run on the cluster and must not depend on the deployment code

@@ -2,6 +2,7 @@ package provider
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"path"
@@ -20,9 +21,11 @@ import (
 	"weir/provision/kafka/access"
 	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/client/adminpool"
+	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/security/users"
 	"weir/provision/machine"
 	"weir/provision/message/hint"
+	"weir/provision/workstation/consent"
 	"weir/provision/workstation/runlog"
 )
 
@@ -190,6 +193,7 @@ func (u User) declared(ctx context.Context, a UserArgs) users.User {
 		Shared:       slices.ContainsFunc(a.Brokers, func(b BrokerRef) bool { return path.Base(value(b.Properties)) == kafka.LoginFile }),
 		PasswordPort: a.PasswordPort, Passwordless: value(a.Passwordless), Password: a.Password, Rotated: value(a.Rotated), Rotates: u.env.Rotate[a.Name] != "",
 		Report: recorder.StepReporter(ctx), Warn: func(text string) { recorder.Warn(ctx, text) },
+		ReinstatesCertificates: consent.Covers(u.env.ReinstateCertificates, a.Name),
 	}
 }
 
@@ -198,6 +202,7 @@ func (u User) connected(ctx context.Context, a UserArgs) (user users.User, err e
 	user = u.declared(ctx, a)
 	version, brokers := kafka.VersionOrDefault(valueOr(a.KafkaVersion, kafka.DefaultVersion)), brokersAt(a.Brokers...)
 	user.Client = adminapi.Access{Client: "weir", Version: version.Protocol, Negotiates: version.Negotiates, Dialer: u.env.clients().Dialer(brokers), Answer: adminpool.DescribeTimeout}
+	user.Brokers = u.env.clients().CredentialSources(brokers)
 	user.Admin, err = u.env.clients().Admin(version.In(kafka.KRaft), brokers, nil, "")
 	return user, err
 }
@@ -327,7 +332,7 @@ func (u User) redact(ctx context.Context, a UserArgs, l *UserLogin) {
 
 // preview records the plan for apply. If the cluster cannot be queried, the plan for an existing user is
 // unknown. Before the first ops up, the user is assumed to be new.
-func (u User) preview(ctx context.Context, a UserArgs, previous UserState) error {
+func (u User) preview(ctx context.Context, a UserArgs, previous UserState, isNew bool) error {
 	u.redact(ctx, a, previous.Login)
 	if slices.Contains(adapter.UnknownInputs(ctx), "brokers") {
 		planCluster(ctx, runlog.Plan{Unknown: lifecycle.UnknownPlan}, nil, nil)
@@ -341,6 +346,11 @@ func (u User) preview(ctx context.Context, a UserArgs, previous UserState) error
 			reason := err.Error()
 			planCluster(ctx, runlog.Plan{}, &reason, nil)
 			return ctx.Err()
+		}
+		if isNew && (err == nil || errors.Is(err, cluster.ErrNoAuthorizer)) {
+			if err := previewName(ctx, connected, found); err != nil {
+				return err
+			}
 		}
 		if err == nil {
 			user, current, remark = connected, found, ""
@@ -369,6 +379,17 @@ func (u User) preview(ctx context.Context, a UserArgs, previous UserState) error
 	return ctx.Err()
 }
 
+// previewName only warns if the issued certificates are unknown, because the update may start the broker that has
+// their list. It checks the name again before it creates the user.
+func previewName(ctx context.Context, user users.User, current access.User) error {
+	err := user.CheckName(ctx, current)
+	if errors.Is(err, users.ErrCertificatesUnknown) {
+		recorder.Warn(ctx, err.Error()+"; the update creates the user only if that check passes")
+		return nil
+	}
+	return err
+}
+
 // describe also fetches the user's ACLs, quotas and password mechanisms from the cluster.
 func (u User) describe(ctx context.Context, a UserArgs) (user users.User, current access.User, err error) {
 	if user, err = u.connected(ctx, a); err != nil {
@@ -384,11 +405,12 @@ func (u User) describe(ctx context.Context, a UserArgs) (user users.User, curren
 func (u User) Create(ctx context.Context, req infer.CreateRequest[UserArgs]) (infer.CreateResponse[UserState], error) {
 	res := infer.CreateResponse[UserState]{ID: req.Inputs.Name, Output: UserState{UserArgs: req.Inputs}}
 	inherited := update.Predecessor[UserState](ctx, u.env.update).inheritedBy(req.Inputs)
+	isNew := inherited.Applied == nil
 	if req.DryRun {
-		return res, u.preview(ctx, req.Inputs, inherited)
+		return res, u.preview(ctx, req.Inputs, inherited, isNew)
 	}
 	var err error
-	res.Output, err = u.apply(ctx, req.Inputs, inherited)
+	res.Output, err = u.apply(ctx, req.Inputs, inherited, isNew)
 	return res, err
 }
 
@@ -444,15 +466,15 @@ func (u User) Update(ctx context.Context, req infer.UpdateRequest[UserArgs, User
 		if u.declared(ctx, req.Inputs).KeepsLogin(req.State.stored()) && !slices.Contains(adapter.UnknownInputs(ctx), "password") {
 			state.Login = req.State.Login
 		}
-		return infer.UpdateResponse[UserState]{Output: state}, u.preview(ctx, req.Inputs, req.State)
+		return infer.UpdateResponse[UserState]{Output: state}, u.preview(ctx, req.Inputs, req.State, false)
 	}
-	state, err := u.apply(ctx, req.Inputs, req.State)
+	state, err := u.apply(ctx, req.Inputs, req.State, false)
 	return infer.UpdateResponse[UserState]{Output: state}, err
 }
 
 // apply brings the user to the declared state and waits for the change to reach every broker. If it fails after
 // modifying the cluster, the state keeps both the declared grant and the entries that were due to be removed.
-func (u User) apply(ctx context.Context, a UserArgs, previous UserState) (state UserState, err error) {
+func (u User) apply(ctx context.Context, a UserArgs, previous UserState, isNew bool) (state UserState, err error) {
 	state = UserState{UserArgs: a, Login: previous.Login, Applied: a.grant()}
 	u.redact(ctx, a, previous.Login)
 	begun := false
@@ -470,6 +492,11 @@ func (u User) apply(ctx context.Context, a UserArgs, previous UserState) (state 
 	current, err := user.Await(ctx)
 	if err != nil {
 		return state, err
+	}
+	if isNew {
+		if err := user.AwaitName(ctx, current); err != nil {
+			return state, err
+		}
 	}
 	state.Applied = a.grant().within(user.Owned(previous.Applied.user(), current))
 	if err := user.CheckSubnets(ctx, current); err != nil {

@@ -2,23 +2,28 @@ package provider
 
 import (
 	"errors"
+	"fmt"
 	"net"
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/IBM/sarama"
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi-go-provider/infer"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
 	"weir/infra/provider/internal/lifecycle"
 	"weir/provision/fleet"
+	"weir/provision/kafka"
 	"weir/provision/kafka/access"
 	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/client/brokertest"
 	"weir/provision/kafka/kafkatest"
+	"weir/provision/kafka/security/clientcert"
 	"weir/provision/remote"
 )
 
@@ -151,6 +156,49 @@ func TestUser_Lifecycle_WithJVM(t *testing.T) {
 	_, err = (User{u.env}).Delete(t.Context(), infer.DeleteRequest[UserState]{State: u.state})
 	u.must(err)
 	u.awaitRemoval("the user", func(is access.User) bool { return len(is.ACLs)+len(is.Passwords)+len(is.Quotas) == 0 })
+	u.reuseName()
+}
+
+// recordCertificate adds a certificate that is valid for a day to the cluster's list.
+func (u *userFixture) recordCertificate(user string) {
+	u.t.Helper()
+	ctx := u.t.Context()
+	u.must(u.b.Admin.Create(ctx, kafka.Topic{Name: clientcert.Topic, Partitions: 1, ReplicationFactor: 1}))
+	config := sarama.NewConfig()
+	config.Producer.Return.Successes = true
+	config.Metadata.Retry.Max = int(propagationTimeout / config.Metadata.Retry.Backoff)
+	config.Producer.Retry.Max = int(propagationTimeout / config.Producer.Retry.Backoff)
+	producer, err := sarama.NewSyncProducer([]string{u.b.Open}, config)
+	u.must(err)
+	defer producer.Close()
+	message, err := clientcert.Record{User: user, Serial: "0A", NotAfter: time.Now().Add(24 * time.Hour)}.Message()
+	u.must(err)
+	_, _, err = producer.SendMessage(message)
+	u.must(err)
+}
+
+// reuseName creates the removed user again, while one of its certificates is valid.
+func (u *userFixture) reuseName() {
+	u.t.Helper()
+	create := func(args UserArgs, preview bool) error {
+		_, err := (User{u.env}).Create(u.t.Context(), infer.CreateRequest[UserArgs]{Inputs: args, DryRun: preview})
+		return err
+	}
+	u.recordCertificate(u.args.Name)
+	u.env.ReinstateCertificates = []string{"another"}
+	for _, preview := range []bool{false, true} {
+		if err := create(u.args, preview); !strings.Contains(fmt.Sprint(err), "certificate 0A") {
+			u.t.Errorf("preview: %t: got %v, want a refusal", preview, err)
+		}
+	}
+	if got := u.describe(); len(got.ACLs)+len(got.Passwords)+len(got.Quotas) > 0 {
+		u.t.Errorf("after the refusal: got %+v, want no user", got)
+	}
+	unused := u.args
+	unused.Name = "unused"
+	u.must(create(unused, false))
+	u.env.ReinstateCertificates = []string{u.args.Name}
+	u.must(create(u.args, false))
 }
 
 // awaitRemoval polls the broker until a deletion has propagated.
@@ -248,7 +296,8 @@ func TestUserPreview_MarksConditionalPasswordCreation(t *testing.T) {
 			plans := &Runs{Plans: file}
 			ctx, _ := plans.Open(t.Context(), "urn:pulumi:test::weir::weir:index:User::shop", false)
 			a := UserArgs{Name: "shop", PasswordPort: &port, Brokers: []BrokerRef{{Machine: "m1", Address: hangsUp, Connection: lifecycle.Connection{Address: "127.0.0.1", Container: &container}}}}
-			if err := errors.Join((User{env}).preview(ctx, a, UserState{Login: c.login}), plans.Close()); err != nil {
+			previous := UserState{Login: c.login}
+			if err := errors.Join((User{env}).preview(ctx, a, previous, true), plans.Close()); err != nil {
 				t.Fatal(err)
 			}
 			steps := readPlans(t, file)["User shop"].Machines[0].Steps
@@ -276,7 +325,7 @@ func TestUserPreview_QueriesExistingBrokersWhileClusterGrows(t *testing.T) {
 		t.Fatalf("got %d brokers and new cluster %t, want only m1", len(existing), newCluster)
 	}
 	previous := UserState{Login: &UserLogin{Mechanism: access.SCRAM512}, Applied: &UserGrant{}}
-	if err := errors.Join((User{env}).preview(ctx, a, previous), plans.Close()); err != nil {
+	if err := errors.Join((User{env}).preview(ctx, a, previous, false), plans.Close()); err != nil {
 		t.Fatal(err)
 	}
 	if plan := readPlans(t, file)["User shop"].Machines[0]; len(plan.Steps) != 0 || plan.Unreachable == "" {

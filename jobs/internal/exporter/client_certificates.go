@@ -5,7 +5,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/jobs/clientcert"
+	"weir/provision/kafka/security/clientcert"
 )
 
 // pollClientCertificates updates the certificates that were issued to the watched users and have not been replaced. It keeps

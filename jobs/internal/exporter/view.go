@@ -8,8 +8,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"weir/jobs/clientcert"
 	"weir/jobs/internal/exporter/source"
+	"weir/provision/kafka/security/clientcert"
 )
 
 // View is the result of one poll of the cluster.

@@ -9,10 +9,10 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/jobs/clientcert"
 	"weir/jobs/groups"
 	"weir/jobs/kafkaclient"
 	"weir/jobs/throughput"
+	"weir/provision/kafka/security/clientcert"
 )
 
 const (

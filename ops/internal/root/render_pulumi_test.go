@@ -30,6 +30,7 @@ func TestRenderForPulumi(t *testing.T) {
 		{"", "edit the stack file and run `ops up --stack dev`", "edit the stack file and run " + up},
 		{"events", "`ops up --accept-data-loss a,b --stack dev`", "WEIR_ACCEPT_DATA_LOSS=a,b " + up},
 		{"events", "`ops up --yes-finalize`", "WEIR_FINALIZE=events-dev " + up},
+		{"events", "`ops up --reinstate-certificates shop`", "WEIR_REINSTATE_CERTIFICATES=shop " + up},
 		{"events", "`ops up --yes-disconnect-clients`", "WEIR_DISCONNECT_CLIENTS=events-dev " + up},
 		{"events", hint.ForTopics("up --yes-delete-data", []string{"a", "b"}), "WEIR_EXPIRE_RECORDS=a,b " + up},
 		{"events", hint.ForTopics("up --yes-delete-data", []string{"*"}), "WEIR_EXPIRE_RECORDS='*' " + up},

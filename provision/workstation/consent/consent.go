@@ -34,6 +34,8 @@ type Consent struct {
 	AbandonMachines []string
 	// Unscanned lists the machines whose failed inspection does not block the restarts of other nodes.
 	Unscanned []string
+	// ReinstateCertificates lists the new users whose permissions may also apply to a removed user's certificates.
+	ReinstateCertificates []string
 	// CAPhase is the confirmed phase of a CA rotation. If it is empty, a rotation stays in its phase.
 	CAPhase certificate.Phase
 }
@@ -94,6 +96,11 @@ func Kinds() []Kind {
 	}, {
 		Variable: "WEIR_ALLOW_UNSCANNED", Object: "machine", In: func(c *Consent) *[]string { return &c.Unscanned },
 		Flag: "allow-unscanned", TakesNames: true, Usage: UnscannedUsage,
+	}, {
+		Variable: "WEIR_REINSTATE_CERTIFICATES", Object: "user",
+		In:   func(c *Consent) *[]string { return &c.ReinstateCertificates },
+		Flag: "reinstate-certificates", TakesNames: true,
+		Usage: "new `users` that may take a removed user's name, although that user's certificates then regain access",
 	}, {
 		Variable: "WEIR_REPLACE_MACHINES", Object: "machine", In: func(c *Consent) *[]string { return &c.ReplaceMachines },
 	}, {

@@ -9,10 +9,10 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/jobs/clientcert"
 	"weir/ops/internal/opsconn"
 	"weir/provision/fleet/rollout"
 	"weir/provision/kafka"
+	"weir/provision/kafka/security/clientcert"
 	"weir/provision/remote/timeout"
 	"weir/provision/workstation/runlog"
 )
@@ -29,7 +29,8 @@ const (
 func Add(ctx context.Context, s *opsconn.Session, leaf, ca *x509.Certificate, renews string, now time.Time) error {
 	me := runlog.Begin{}.WithCurrentProcess()
 	added := clientcert.Record{
-		User: leaf.Subject.CommonName, Serial: Serial(leaf), NotBefore: leaf.NotBefore, NotAfter: leaf.NotAfter, CA: caID(ca), IssuedBy: me.Who + "@" + me.On,
+		User: leaf.Subject.CommonName, Serial: Serial(leaf), NotBefore: leaf.NotBefore, NotAfter: leaf.NotAfter,
+		CA: clientcert.CAID(ca), IssuedBy: me.Who + "@" + me.On,
 	}
 	err := rollout.Wait(ctx, timeout.Scaled(ctx, writeTimeout), func(ctx context.Context) error {
 		records, err := read(ctx, s)

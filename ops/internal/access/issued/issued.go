@@ -4,19 +4,17 @@ package issued
 
 import (
 	"context"
-	"crypto/sha256"
 	"crypto/x509"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"slices"
 	"time"
 
-	"weir/jobs/clientcert"
 	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
 	"weir/provision/kafka/access"
 	"weir/provision/kafka/security/certificate"
+	"weir/provision/kafka/security/clientcert"
 )
 
 // The values of [Certificate.Status].
@@ -69,7 +67,7 @@ func evaluate(records []clientcert.Record, cluster inventory.Cluster, now time.T
 	if k := cluster.Kafka; k != nil && k.TLS != nil {
 		cas, _ := certificate.ParseAll(k.TLS.Authority) // an invalid bundle trusts nothing
 		for _, ca := range cas {
-			trusted = append(trusted, caID(ca))
+			trusted = append(trusted, clientcert.CAID(ca))
 		}
 	}
 	all := []Certificate{}
@@ -98,12 +96,6 @@ func status(r clientcert.Record, trusted []string, now time.Time) string {
 		return Due
 	}
 	return Valid
-}
-
-// caID identifies a CA by subject and key, because its certificates stay valid if the CA itself is certified again.
-func caID(ca *x509.Certificate) string {
-	sum := sha256.Sum256(slices.Concat(ca.RawSubject, ca.RawSubjectPublicKeyInfo))
-	return hex.EncodeToString(sum[:])
 }
 
 // Serial returns the serial number of a certificate as openssl prints it.

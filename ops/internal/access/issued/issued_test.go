@@ -6,11 +6,11 @@ import (
 	"testing"
 	"time"
 
-	"weir/jobs/clientcert"
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
 	"weir/provision/kafka/access"
 	"weir/provision/kafka/security/certificate"
+	"weir/provision/kafka/security/clientcert"
 	"weir/testenv/golden"
 )
 
@@ -33,7 +33,7 @@ func inEveryState(t *testing.T) []Certificate {
 			t.Fatal(err)
 		}
 		parsed, _ := certificate.Parse(ca.Certificate)
-		bundle, ids = bundle+ca.Certificate, append(ids, caID(parsed))
+		bundle, ids = bundle+ca.Certificate, append(ids, clientcert.CAID(parsed))
 	}
 	record := func(user, serial, ca string, daysLeft int, replacedBy string) clientcert.Record {
 		end := now.AddDate(0, 0, daysLeft)

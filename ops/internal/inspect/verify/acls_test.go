@@ -4,10 +4,10 @@ import (
 	"strings"
 	"testing"
 
-	"weir/jobs/clientcert"
 	"weir/ops/internal/access/acl"
 	"weir/ops/internal/access/issued"
 	"weir/provision/kafka/access"
+	"weir/provision/kafka/security/clientcert"
 )
 
 func TestEvaluateACLs(t *testing.T) {

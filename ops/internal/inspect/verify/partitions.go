@@ -10,7 +10,6 @@ import (
 	"sync"
 	"time"
 
-	"weir/jobs/clientcert"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/ops/internal/opsconn"
@@ -19,6 +18,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/data/internaltopic"
+	"weir/provision/kafka/security/clientcert"
 	"weir/provision/message/phrase"
 )
 

@@ -16,6 +16,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
 	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/client/login"
 	"weir/provision/kafka/cluster"
 	"weir/provision/machine"
 	"weir/provision/message/hint"
@@ -38,12 +39,16 @@ type User struct {
 	Rotates bool
 	// CACertificate verifies the brokers.
 	CACertificate string
+	// ReinstatesCertificates confirms that the certificates of a removed user with this name regain access.
+	ReinstatesCertificates bool
 
 	// Admin and Client are needed only if the cluster exists. Client connects to the password port.
 	Admin  *cluster.Admin
 	Client adminapi.Access
 	Report func(machine.Event)
 	Warn   func(string)
+	// Brokers lists the machines whose clocks and trust stores decide whether a certificate is valid.
+	Brokers []login.Machine
 }
 
 // Stored is the result of the last update.

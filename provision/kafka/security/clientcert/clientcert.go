@@ -1,11 +1,14 @@
 // Package clientcert defines the records of the client certificates that ops has issued, and reads them from their topic. The
-// exporter and ops share it.
+// exporter, the provider and ops share it.
 //
 // This package is not part of weir's public API.
 package clientcert
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"crypto/x509"
+	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -46,6 +49,12 @@ type Record struct {
 	// ReplacedBy is the serial number of the certificate that renewed this one. A replaced certificate is valid until it
 	// expires, but its expiry causes no alert.
 	ReplacedBy string `json:"replacedBy,omitempty"`
+}
+
+// CAID identifies a CA by subject and key, because its certificates stay valid if the CA itself is certified again.
+func CAID(ca *x509.Certificate) string {
+	sum := sha256.Sum256(slices.Concat(ca.RawSubject, ca.RawSubjectPublicKeyInfo))
+	return hex.EncodeToString(sum[:])
 }
 
 var serialPattern = regexp.MustCompile(`^[0-9A-F]{1,64}$`)
