@@ -72,6 +72,8 @@ var coverage = []struct{ feature, tests string }{
 	{"TLS, SCRAM, mTLS, users and ACLs", smoke + "/secured KRaft, SecuredCluster_EnforcesAccessControl"},
 	{"Denied requests in `ops doctor`, and default quotas", "TestSummarize_RealLog_WithJVM, TestUsers_DenialsQuotasAndExport_Soak"},
 	{"Kafka Streams and Apicurio Registry as clients", "TestNextToKafka_Soak"},
+	{"Open ports in a secured cluster, and reused user names",
+		"TestSecurity_RemovedUsersRegainNothing_Soak, TestSecurity_NothingIsOpenByAccidentWithPulumi_Soak"},
 	{"Enabling and disabling TLS or authentication", "TestInterruptions/enable-security, SecuritySwitch_ResumesAfterKill, TestSecurity_DisabledThenTLSSwitchedUnderLoad_Soak"},
 	{"Certificate renewal and CA rotation", "TestInterruptions/reissue, SecuredCluster_EnforcesAccessControl/certificate renewal, CARotation_ResumesAfterKill"},
 	{"Your own CA or key stores", "TestSecuredCluster_SwitchesToExternalCA_Soak, TestCertificateFiles_ReloadedAfterRenewal_Soak"},

@@ -129,6 +129,11 @@ func (v Verification) check(ctx context.Context, c inventory.Cluster, removedJob
 	if err == nil && !healthy {
 		err = errors.New("the changes were applied, but the cluster failed its checks:\n" + report)
 	}
+	if k := c.Kafka; err != nil && k != nil && k.TLS != nil && k.TLS.Open {
+		// A failed child withholds the outputs of a Cluster resource, but its clients need them to authenticate.
+		return hint.Wrap(err, "once all clients authenticate, run `ops up`; until then, add --continue-on-error to "+
+			"update the outputs and the resources that use them (docs/clients.md#secure-a-running-cluster)")
+	}
 	if err != nil {
 		return hint.Wrap(err, "to repeat the checks, run `ops up`")
 	}

@@ -17,6 +17,7 @@ import (
 	"weir/infra/provider/internal/update"
 	"weir/provision/inventory"
 	"weir/provision/kafka/client/adminapi"
+	"weir/provision/message/hint"
 	"weir/provision/network"
 )
 
@@ -70,6 +71,21 @@ func TestVerification(t *testing.T) {
 				t.Errorf("the next update repeats the checks: got %t, want %t", got, want)
 			}
 		})
+	}
+}
+
+func TestVerification_ExplainsHowToMoveAnonymousClients(t *testing.T) {
+	unhealthy := func(
+		context.Context, *network.Network, inventory.Cluster, map[string]adminapi.Login, []string, func(string),
+	) (string, bool, error) {
+		return "report", false, nil
+	}
+	v := Verification{registered(t, &Env{Driver: PulumiCLI, CLI: CLI{Verify: unhealthy}})}
+	for _, open := range []bool{true, false} {
+		err := v.check(t.Context(), inventory.Cluster{Kafka: &inventory.Kafka{TLS: &inventory.TLS{Open: open}}}, nil)
+		if got := hint.Message(err); strings.Contains(got, "--continue-on-error") != open {
+			t.Errorf("got %q, want --continue-on-error: %t", got, open)
+		}
 	}
 }
 

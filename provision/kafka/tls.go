@@ -91,7 +91,9 @@ func validateTLS(s Spec, p *problem.List) {
 		p.Add("tls", "is not supported in a cluster that uses ZooKeeper; migrate to KRaft first")
 	}
 	for _, key := range slices.Sorted(maps.Keys(s.Config)) {
-		if ownedByTLS.MatchString(key) {
+		if key == clientAuthKey { // on the client listener only, it would leave the other ports open
+			p.Add("config", "%s is managed by weir; to authenticate clients, remove it and set security: {}", key)
+		} else if ownedByTLS.MatchString(key) {
 			p.Add("config", "%s would also apply to the inter-broker listener; use listener.name.clients.%[1]s, which applies only to the client listener", key)
 		}
 	}

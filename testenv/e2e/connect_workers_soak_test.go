@@ -110,7 +110,7 @@ func (p *workerPair) fencesMissedSecret(t *testing.T) {
 // switchesAuthentication passes no flag, although the second worker is connected to the TLS port.
 func (p *workerPair) switchesAuthentication(t *testing.T) {
 	secured := strings.Replace(p.sections, "  tls: {}\n", "  tls: {}\n  security: {}\n", 1)
-	p.up(t, 0, secured)
+	p.up(t, 10, secured)
 	wantAll(t, on(t, p.machines[0], "ss -Htn state established '( sport = :9094 )'"), p.machines[1].Address)
 	wantNone(t, p.up(t, 0, secured), "may be using a client certificate")
 	wantAll(t, on(t, p.machines[0], "cat /etc/weir/kafka/server.properties"), "\nssl.client.auth=required\n")

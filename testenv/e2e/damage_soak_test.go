@@ -88,14 +88,14 @@ func TestDamage_UnfinishedSetup_Soak(t *testing.T) {
 		t.Fatal(err)
 	}
 	const missing, open = "weir-prometheus.service is declared but not running", "unauthenticated clients are still accepted"
-	wantAll(t, c.run(t, 0, "up --yes"), missing, open, "warning  machines", "warning  access")
+	wantAll(t, c.run(t, 10, "up --yes"), missing, open, "warning  machines", "FAILED   access")
 	wantAll(t, c.run(t, 10, "verify --only access"), open)
 	wantAll(t, c.run(t, 10, "verify --only machines"), missing)
 	wantAll(t, c.run(t, 10, "status"), "NOT healthy", "weir-prometheus.service on k-1")
 	doctor := c.run(t, 10, "doctor")
 	wantAll(t, doctor, missing, open)
 	wantNone(t, doctor, "all declared services are running")
-	wantAll(t, c.run(t, 0, "repair --yes"), missing, open)
+	wantAll(t, c.run(t, 10, "repair --yes"), missing, open)
 }
 
 func (c recreatedCluster) deletedMetadataLog(t *testing.T) {

@@ -62,6 +62,7 @@ func TestProcedures_ResumeWithMissingContainer_Soak(t *testing.T) {
 		c.killAfterFirstRestart(t, "up", "--yes")
 		lose(t, 2)
 		wantAll(t, c.run(t, "preview", "--slow", "3"), "2. delete any ACLs")
-		c.wantRepaired(t)
+		wantAll(t, c.expect(t, 10, "up", "--yes"), anonymousAccessFinding, ", 1 failed")
+		existingCluster{brokers: c.addresses(1, 9092)}.wantMessages(t, "kept", keptMessages)
 	})
 }

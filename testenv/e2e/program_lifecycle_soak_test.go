@@ -34,7 +34,7 @@ func TestProgram_Lifecycle_Soak(t *testing.T) {
 	})
 	step(t, "enable authentication", func(t *testing.T) {
 		s.kafka["tls"], s.kafka["security"], s.Cluster["users"] = section{}, section{}, users
-		up(t, "pulumi up")
+		wantAll(t, s.run(t, pulumiFailed, pulumiUp+" --continue-on-error"), anonymousAccessFinding, ", 1 failed")
 	})
 	config := loadConfig()
 	brokers, login := s.outputLogin(t)

@@ -175,13 +175,15 @@ func testProgram_ConfirmsIrreversibleSteps(t *testing.T) {
 	})
 	step(t, "the open ports are closed", func(t *testing.T) {
 		s.kafka["tls"], s.kafka["security"], s.Cluster["users"] = section{}, section{}, users
-		s.run(t, 0, pulumiUp)
+		s.Cluster["verify"] = true
+		wantAll(t, s.run(t, pulumiFailed, pulumiUp), anonymousAccessFinding)
 		anonymous, err := net.Dial("tcp", l.brokers[0])
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer anonymous.Close()
-		s.run(t, 0, suggested(t, s.run(t, 0, pulumiUp), "WEIR_DISCONNECT_CLIENTS=events pulumi up")+" --yes --skip-preview")
+		refusal := s.run(t, pulumiFailed, pulumiUp)
+		s.run(t, 0, suggested(t, refusal, "WEIR_DISCONNECT_CLIENTS=events pulumi up")+" --yes --skip-preview")
 		wantNone(t, on(t, s.machine(1), "grep ^listeners= /etc/weir/kafka/server.properties"), ":9092")
 		var login adminapi.Login
 		l.brokers, login = s.outputLogin(t)

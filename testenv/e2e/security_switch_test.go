@@ -11,6 +11,9 @@ import (
 // anonymousAccessNotice is printed by ops up while the unauthenticated listeners are open.
 const anonymousAccessNotice = "still enabled; move all clients"
 
+// anonymousAccessFinding is reported by the checks in the same state.
+const anonymousAccessFinding = "unauthenticated clients are still accepted"
+
 func testSecuritySwitch_ResumesAfterKill(t *testing.T) {
 	sharedProcedureCluster(t, tlsLayout).enableAuthentication(t, securedLayout)
 }
@@ -22,8 +25,8 @@ func (c procedureCluster) enableAuthentication(t *testing.T, secured layout) {
 	anonymous := startLoad(t, "anonymous", c.addresses(3, 9092))
 	c.declareLayout(t, secured)
 	c.killAfterFirstRestart(t, "up", "--no-verify")
-	wantAll(t, c.mustOps(t, 0, "up", "--no-verify").all(), anonymousAccessNotice)
-	wantAll(t, c.mustOps(t, 0, "up", "--no-verify").all(), anonymousAccessNotice, procedureSubnet+"1 on port 9092")
+	wantAll(t, c.mustOps(t, 10, "up", "--no-verify").all(), anonymousAccessNotice)
+	wantAll(t, c.mustOps(t, 10, "up", "--no-verify").all(), anonymousAccessNotice, procedureSubnet+"1 on port 9092")
 
 	c.permit(t, "mover") // an undeclared ACL must survive the switch
 	authenticated := startLoadAs(t, "authenticated", c.addresses(3, kafka.DefaultTLSPort), c.clientConfig(t, "mover"))

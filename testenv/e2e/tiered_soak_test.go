@@ -61,7 +61,7 @@ func TestTieredStorage_Lifecycle_Soak(t *testing.T) {
 
 	step(t, "enable authentication", func(t *testing.T) {
 		wantAll(t, s.up(t, 2, fmt.Sprintf(tieredBroker, tieredPlugin, settings)+secure), "the brokers have no listener PLAINTEXT")
-		s.up(t, 0, fmt.Sprintf(tieredBroker, tieredPlugin, following)+secure)
+		s.up(t, 10, fmt.Sprintf(tieredBroker, tieredPlugin, following)+secure) // the next run closes the open ports
 		wantReadable(t)
 	})
 

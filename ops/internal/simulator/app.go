@@ -2,6 +2,7 @@ package simulator
 
 import (
 	"context"
+	"errors"
 	"net"
 	"slices"
 	"strconv"
@@ -55,6 +56,10 @@ func (r *run) ops(ctx context.Context, args ...string) error {
 	a.Args, r.args = args, args
 	r.confirmed = r.confirmed || slices.Contains(args, confirmFinal)
 	err := execute(ctx, a)
+	r.reportedAnonymous = errors.As(err, new(up.AnonymousAccessError))
+	if r.reportedAnonymous { // the procedure pauses there, so all invariants of a complete update apply
+		err = nil
+	}
 	r.checkDemotions(args, err)
 	return err
 }

@@ -74,7 +74,7 @@
 //   - No ZooKeeper member copies a diverged leader, loses its data without a quorum, or goes through an election with damaged files.
 //   - With kafka.rebuildThrottle, an update throttles a broker before it starts without its replicas, or warns. No throttle
 //     or demotion of a rebuild outlasts a successful update.
-//   - No undeclared principal has access.
+//   - No undeclared principal has access. ops up exits with 10 while a secured cluster accepts anonymous clients.
 //   - After the loss of one machine, the hints lead to a healthy cluster within five commands, or nine if all nodes have
 //     also stopped.
 //

@@ -59,8 +59,23 @@ func (r *run) check() error {
 	if err := r.checkRebuildsEnded(); err != nil {
 		return err
 	}
+	if err := r.checkAnonymous(); err != nil {
+		return err
+	}
 	r.degraded = false
 	return r.checkAccess()
+}
+
+// checkAnonymous compares the exit code of ops up with the brokers' treatment of anonymous clients.
+func (r *run) checkAnonymous() error {
+	if len(r.args) == 0 || r.args[0] != "up" {
+		return nil
+	}
+	open := r.applied.security && slices.Contains(r.world.Principals(), "User:ANONYMOUS")
+	if open != r.reportedAnonymous {
+		return violation(complete, "anonymous clients have access: %t, but ops up reported %t", open, !open)
+	}
+	return nil
 }
 
 // confirmFinal is the only way in which the operator confirms an irreversible step.

@@ -69,6 +69,22 @@ func TestRepair_KeepsUnauthenticatedPortsOpen(t *testing.T) {
 	}
 }
 
+func TestSecuritySwitch_FailsUntilThePortsAreClosed(t *testing.T) {
+	s := mustPlay(t, "encrypted:1 security")
+	for _, open := range []bool{true, false} {
+		r := s.execute(t, commands["up"], interruption{}, nil)
+		if !s.last.succeeded || r.reportedAnonymous != open {
+			t.Fatalf("got exit code 10: %t, want %t: %v", r.reportedAnonymous, open, failureOf(s, nil))
+		}
+		if got := strings.Contains(r.ended.output, "authentication required"); got == open {
+			t.Errorf("with open ports: %t, got this output:\n%s", open, r.ended.output)
+		}
+		if err := s.play(t, strings.Fields("wait ops_roll_--yes succeeds wait")); err != nil {
+			t.Fatal(failureOf(s, err))
+		}
+	}
+}
+
 func TestRepair_CertificatesOnlyStartsNothing(t *testing.T) {
 	for _, due := range []bool{false, true} {
 		s := mustPlay(t, "secured:1 stop:m2 wait")

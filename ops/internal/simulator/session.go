@@ -151,6 +151,8 @@ type run struct {
 	// irreversible is true if the command has made a change that cannot be undone, other than finalizing a migration.
 	// couldRollBack is true if a migration was still reversible before it.
 	irreversible, couldRollBack bool
+	// reportedAnonymous is true if ops up has exited with 10 because the unauthenticated ports are still open.
+	reportedAnonymous bool
 	// falseGate is the first gate in the run log that has passed too early.
 	falseGate error
 	// unthrottled describes a broker that has started without the declared throttle.

@@ -32,7 +32,11 @@ func (a commands) printNext(ctx context.Context, s *drive.Stack, c inventory.Clu
 		if err != nil {
 			files = err.Error()
 		}
-		fmt.Fprintf(out, "bootstrap servers   %s (authentication required)\n", strings.Join(withPassword, ","))
+		authentication := "authentication required"
+		if c.Kafka.TLS.Open {
+			authentication = "for clients with credentials"
+		}
+		fmt.Fprintf(out, "bootstrap servers   %s (%s)\n", strings.Join(withPassword, ","), authentication)
 		fmt.Fprintf(out, "client config       %s\n", files)
 		if c.Kafka.TLS.Open {
 			fmt.Fprintf(out, "anonymous access    still enabled; move all clients to these addresses, then rerun `ops up%s`\n", option)

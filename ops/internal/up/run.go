@@ -73,6 +73,7 @@ func (a commands) up(ctx context.Context, s *app.OpenedStack, confirmed, verifie
 		r.verify,
 		r.finish,
 		r.checkComplete,
+		r.checkAuthentication,
 	)
 	if errors.Is(err, drive.ErrOutdated) {
 		a.Console.Note(drive.ErrOutdated.Error() + "; computing a new plan")

@@ -37,7 +37,11 @@ func With(ctx context.Context, a *app.App, confirmed bool, more func(*drive.Opti
 		}
 	}
 	return c.LogEngineRun(ctx, s.With(more), func(stack *drive.Stack) error {
-		return c.up(ctx, s.Using(stack), confirmed, false)
+		err := c.up(ctx, s.Using(stack), confirmed, false)
+		if errors.As(err, new(AnonymousAccessError)) { // the caller's own change is complete
+			return nil
+		}
+		return err
 	})
 }
 
@@ -65,6 +69,9 @@ If a machine is down, the command updates the others, lists the deferred changes
 10. The next run that reaches the machine applies them. Brokers are restarted only if all replicas
 on the other machines are in sync. New machines must be reachable, and removing a machine requires
 all remaining machines to be reachable.
+
+After kafka.security is added to a running cluster, the command exits with code 10 until a later run
+has closed the unauthenticated ports, even with --no-verify.
 
 After a Kafka upgrade, the command offers to finalize it by raising the feature levels, which is
 irreversible. Without a terminal or with --yes, it skips this step; run it again with --yes-finalize

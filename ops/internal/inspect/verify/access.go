@@ -43,7 +43,7 @@ func checkAccess(ctx context.Context, c *checker, r *recorder) {
 		r.fail(report.Finding{
 			Machine: strings.Join(brokerMachines(c.cluster), ", "), Found: "unauthenticated clients are still accepted, and are super users",
 			Expected: "every broker to reject them", Next: "once all clients authenticate, enforce authentication with `ops up`",
-			Cause: true, Persistent: true, Tolerated: true,
+			Cause: true, Persistent: true,
 		})
 		return
 	}

@@ -168,14 +168,24 @@ func (c countingProbes) Run(ctx context.Context, s remote.Script) (remote.Result
 	return c.Runner.Run(ctx, s)
 }
 
+func TestCheckAccess_AnonymousAccessIsNeverHealthy(t *testing.T) {
+	run := func(ctx context.Context, c *checker, r *recorder) {
+		c.cluster.Kafka.TLS = &inventory.TLS{PasswordsPort: 9095, Open: true}
+		if !slices.Contains(skippedInStatus(c.cluster, false), "access") {
+			checkAccess(ctx, c, r)
+		}
+	}
+	const want = "unauthenticated clients are still accepted"
+	for _, afterChange := range []bool{false, true} {
+		got := runPart(t, nil, Options{AfterChange: afterChange}, nil, run)
+		if got.ExitCode() != exit.Unhealthy || !strings.Contains(got.Reasons(), want) || got.MayRecover() {
+			t.Errorf("after an update: %t: got %+v, want the lasting failure %q", afterChange, got, want)
+		}
+	}
+}
+
 func TestChecks_WarnOnlyAfterAnUpdate(t *testing.T) {
 	for want, run := range map[string]func(context.Context, *checker, *recorder){
-		"unauthenticated clients are still accepted": func(ctx context.Context, c *checker, r *recorder) {
-			c.cluster.Kafka.TLS = &inventory.TLS{PasswordsPort: 9095, Open: true}
-			if !slices.Contains(skippedInStatus(c.cluster, false), "access") {
-				checkAccess(ctx, c, r)
-			}
-		},
 		"weir-prometheus.service is declared but not running": func(_ context.Context, _ *checker, r *recorder) {
 			r.fail(evalOptional(status.Machine{Name: "node1", Services: []status.Service{{Unit: "weir-prometheus.service", Active: "inactive", Optional: true}}})...)
 		},
