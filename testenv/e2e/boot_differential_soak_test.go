@@ -46,16 +46,21 @@ const (
 
 func compareWithPlainKafka(t *testing.T, l layout, combined bool) {
 	c := newBootClusterFrom(t, l.with("startWaitSeconds: 30"), "")
-	checked, plain := 0, 0
+	checked, plain, fates := 0, 0, map[fate]int{}
 	for seed := range uint64(differentialOutages) {
 		optionalStep(t, fmt.Sprint("seed_", seed), func(t *testing.T) {
 			o := &plannedOutage{bootCluster: c, plan: newOutagePlan(seed, combined), topic: fmt.Sprint("outage", seed)}
 			withCheck, withoutCheck := o.compare(t)
+			for fate, records := range o.countFates(t) {
+				fates[fate] += records
+			}
+			o.mustOps(t, 0, "topic", "delete", o.topic, "--yes")
 			checked += withCheck
 			plain += withoutCheck
 		})
 	}
 	t.Logf("in all outages, %d records were kept with the check, and %d without it", checked, plain)
+	logFates(t, "in all outages", fates)
 	if checked < plain {
 		t.Errorf("got %d records with the check, want at least the %d of plain Kafka", checked, plain)
 	}
@@ -72,6 +77,11 @@ type plannedOutage struct {
 	rounds int
 	// checkpoints holds the highest high watermark that any broker has saved, by partition.
 	checkpoints [outagePartitions]int64
+	// held has the offsets below its checkpoint that each machine's disk had after the damage.
+	held map[int]keptOffsets
+	// led is when each partition first had a running leader with the check. kept holds the readable offsets.
+	led  [outagePartitions]time.Time
+	kept keptOffsets
 }
 
 // keptOffsets holds the acknowledged offsets that a consumer can read, by partition.
@@ -90,6 +100,7 @@ func (o *plannedOutage) compare(t *testing.T) (checked, plain int) {
 	t.Logf("%+v", o.plan)
 	o.createTopic(t)
 	o.stopAndDamage(t)
+	o.held = o.readDisks(t)
 	o.onAll(t, "rm -rf /root/disks; mkdir /root/disks; cd /var/lib/weir; cp -a "+serverDirs+" /root/disks")
 
 	o.onAll(t, "sed -i '1i exit 0' "+checkScript)
@@ -98,9 +109,11 @@ func (o *plannedOutage) compare(t *testing.T) (checked, plain int) {
 	o.cutPower(t)
 	o.onAll(t, "sed -i 1d "+checkScript+"; cd /var/lib/weir; rm -r "+serverDirs+"; cp -a /root/disks/* .")
 
+	stopWatching := o.watchLeaders(t)
 	checkedTime := o.boot(t)
-	kept := o.read(t)
-	counts, checked := kept.counts()
+	stopWatching()
+	o.kept = o.read(t)
+	counts, checked := o.kept.counts()
 	elected := o.electedPartitions(t)
 	t.Logf("plain Kafka kept %d records, and was in sync after %s: %v", plain, plainTime, plainCounts)
 	t.Logf("the check kept %d records, and was in sync after %s: %v; elections: %v", checked, checkedTime, counts, elected)
@@ -110,8 +123,7 @@ func (o *plannedOutage) compare(t *testing.T) (checked, plain int) {
 			t.Errorf("partition %d: got %d records after the election, want at least %d", p, counts[p], plainCounts[p])
 		}
 	}
-	o.wantExactReport(t, kept)
-	o.mustOps(t, 0, "topic", "delete", o.topic, "--yes")
+	o.wantExactReport(t, o.kept)
 	return checked, plain
 }
 
@@ -351,6 +363,9 @@ func (o *plannedOutage) wantExactReport(t *testing.T, kept keptOffsets) {
 		for offset := first; offset <= last; offset++ {
 			reported[fmt.Sprint(match[1], "@", offset)] = true
 		}
+	}
+	for _, m := range o.machines {
+		wantAll(t, out.stdout, strings.Fields(on(t, m, listSavedRecords))...)
 	}
 	for p, end := range o.checkpoints {
 		var silent, invented []int64

@@ -265,7 +265,7 @@ func (c bootCluster) wantLoss(t *testing.T, o outage) {
 	if got != want {
 		t.Errorf("got %d lost records in the report, want %d", got, want)
 	}
-	c.mustOps(t, 0, "exec", "--root", "--", "rm", "-f", startcheck.CommittedFile())
+	c.mustOps(t, 0, "exec", "--root", "--", "rm -f "+startcheck.CommittedFile()+" "+savedRecordFiles)
 	c.wantHealthy(t)
 }
 

@@ -10,6 +10,7 @@ shift 4
 checkpoint=replication-offset-checkpoint
 metadata=__cluster_metadata-0
 has_run=${LOG_DIR:?}/start-check.has-run
+saving=$LOG_DIR/start-check.saving
 files_changed=75
 quiet_seconds=5
 
@@ -22,7 +23,10 @@ status() {
 }
 
 # unused succeeds if no broker has left a checkpoint or a replica in the directory.
-unused() { [ ! -e "$1/$checkpoint" ] && ! has "$1" -mindepth 1 -maxdepth 1 -name '*-[0-9]*' ! -name "$metadata"; }
+unused() {
+  [ ! -e "$1/$checkpoint" ] &&
+    ! has "$1" -mindepth 1 -maxdepth 1 -name '*-[0-9]*' ! -name "$metadata" ! -name 'weir-saved.*'
+}
 
 # unreadable succeeds if a directory may exist, but cannot be listed. Kafka takes such a directory offline.
 unreadable() { case $(ls -A "$1/." 2>&1 >/dev/null) in '' | *'No such file'*) return 1 ;; esac; }
@@ -96,8 +100,8 @@ await_quiet() {
 # shellcheck disable=SC2086 # a list of directories
 listing() { find -H $dirs "$metadata_dir" -mindepth 2 -maxdepth 2 -printf '%p %s %C@\n' 2>/dev/null | cksum; }
 
-# check_logs returns once the broker may start, and fails if its files have changed in the meantime. The server's
-# own options may load agents that open ports, so only its properties are used.
+# check_logs returns once the broker may start. It fails if the files have changed in the meantime, or if it has died
+# while it saved records. The server's own options may load agents that open ports, so only its properties are used.
 check_logs() {
   properties=
   for option in ${KAFKA_OPTS:-}; do case $option in -Dcom.sun.management.*) ;; -D*) properties="$properties $option" ;; esac; done
@@ -106,10 +110,18 @@ check_logs() {
     -cp "${CLASSPATH:+$CLASSPATH:}$release/libs/*" "${0%/*}/StartCheck.java" "config=$config" "override=$override" "state=$LOG_DIR" "$@" 2>&1 >&3); } 3>&1
   code=$?
   case $code in
-  0) ;;
+  0)
+    rm -f "$saving"
+    return 0 ;;
   "$files_changed") return 1 ;;
-  *) result="start check failed: exit code $code: $(printf '%s\n' "$errors" | grep -vE '^(log4j|SLF4J|Note|NOTE|WARNING|Picked up)' | head -n 1 | cut -c 1-200)" ;;
   esac
+  cause=$(printf '%s\n' "$errors" | grep -vE '^(log4j|SLF4J|Note|NOTE|WARNING|Picked up)' | head -n 1 | cut -c 1-200)
+  if [ -e "$saving" ] && ! recent "$override" 1; then
+    status "waiting: cannot save the committed records that the leaders do not have: exit code $code: $cause"
+    return 1
+  fi
+  rm -f "$saving"
+  result="start check failed: exit code $code: $cause"
 }
 
 # check returns once the node may start, and fails if it must be inspected again.
@@ -138,7 +150,7 @@ dirs=$(setting 'log\.dirs' | tr , ' ')
 metadata_dir=$(setting 'metadata\.log\.dir')
 metadata_dir=${metadata_dir:-${dirs%% *}}
 until check "$@"; do
-  echo 'the files have changed, and are checked again'
+  echo 'the files are checked again'
   await_quiet
 done
 status "$result"

@@ -138,17 +138,20 @@ func BenchmarkCheck(b *testing.B) {
 	}
 	m.write(b, "a/replication-offset-checkpoint", checkpoint)
 	m.write(b, "a/recovery-point-offset-checkpoint", checkpoint)
-	run := func(name string, lines int) {
+	check := "touch override; rm -f state/*.has-run; " + runCheck
+	run := func(name, check string, lines int) {
 		b.Run(name, func(b *testing.B) {
 			for b.Loop() {
-				if out := m.shell(b, "touch override; rm -f state/*.has-run; "+runCheck); strings.Count(out, "\n") != lines {
+				if out := m.shell(b, check); strings.Count(out, "\n") != lines {
 					b.Fatalf("got %.300q, want %d lines", out, lines)
 				}
 			}
 		})
 	}
-	run("crash", 1)
+	run("crash", check, 1)
+	logs := map[string]*leaderLog{"t": {partitions: replicas, epochs: map[int32]int64{4: 0, 5: records}}}
+	run("crash_with_leader", check+" peers="+newFakeLeader(b, logs).address.String(), 1)
 	m.write(b, "a/.kafka_cleanshutdown", "")
 	m.shell(b, "touch -d '-1 second' started")
-	run("restart", 0)
+	run("restart", check, 0)
 }

@@ -13,7 +13,10 @@ import (
 func TestCheck_RunsWithEveryRelease_Soak(t *testing.T) {
 	for _, name := range release.Available() {
 		if version, isKafka := strings.CutPrefix(name, "kafka "); isKafka && !strings.HasPrefix(version, "0.") {
-			t.Run(version, func(t *testing.T) { findsEndOfEachLog(t, version) })
+			t.Run(version, func(t *testing.T) {
+				findsEndOfEachLog(t, version)
+				savesDivergedRecords(t, version)
+			})
 		}
 	}
 }

@@ -31,11 +31,15 @@ func (m testMachine) write(t testing.TB, name, content string) {
 	}
 }
 
-func (m testMachine) shell(t testing.TB, script string) string {
-	t.Helper()
+func (m testMachine) command(t testing.TB, script string) *exec.Cmd {
 	c := exec.CommandContext(t.Context(), "sh", "-ec", script)
 	c.Dir, c.Env = string(m), append(os.Environ(), "JAVA_HOME=", "LOG_DIR=state", "PATH="+string(m)+"/bin:"+os.Getenv("PATH"))
-	out, err := c.CombinedOutput()
+	return c
+}
+
+func (m testMachine) shell(t testing.TB, script string) string {
+	t.Helper()
+	out, err := m.command(t, script).CombinedOutput()
 	if err != nil {
 		t.Fatalf("%s: %v\n%s", script, err, out)
 	}
@@ -84,6 +88,7 @@ find a b -exec touch -d '-1 hour' {} +
 		{"broker without metadata", broker + "rm -r a/__cluster_metadata-0", scans},
 		{"new voter, retried by systemd", voter + "rm -r a/*-*; touch -d '-1 second' started; " + runCheck, ""},
 		{"quorum recovery", voter + "rm -r a/t-0; touch a/weir-quorum-recovery", ""},
+		{"only saved records", "rm b/*; touch b/weir-saved.t-0.1-1.1.0.a.jsonl.gz", empty},
 		{"Java fails", "rm -r a/t-0; echo 'echo no compiler >&2; exit 3' >>bin/java", scans + failedPrefix + "exit code 3: no compiler\n"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -102,7 +107,7 @@ func TestScript_InspectsDisksAgainWhileWaiting(t *testing.T) {
 		files = `rm override; mkdir -p a/__cluster_metadata-0 a/t-0; touch a/__cluster_metadata-0/0.log a/meta.properties
 echo 't 0 5' >a/replication-offset-checkpoint; mv a disk; mkdir a; echo log.dirs=a >>server.properties
 `
-		again = "the files have changed, and are checked again\n"
+		again = "the files are checked again\n"
 		scans = "checking the logs before the broker starts\njava\n"
 	)
 	for _, c := range []struct{ name, roles, java, sleep, want string }{{
@@ -121,6 +126,33 @@ echo 't 0 5' >a/replication-offset-checkpoint; mv a disk; mkdir a; echo log.dirs
 			m.write(t, "bin/java", "#!/bin/sh\necho java\n"+c.java+"\n")
 			m.write(t, "bin/sleep", "#!/bin/sh\n"+c.sleep+"\n")
 			got := m.shell(t, files+"echo process.roles="+c.roles+" >>server.properties\n"+runCheck)
+			if got != c.want {
+				t.Errorf("got %q, want %q", got, c.want)
+			}
+		})
+	}
+}
+
+func TestScript_StartsNoBrokerIfJavaDiesWhileSaving(t *testing.T) {
+	const (
+		scans = "checking the logs before the broker starts\n"
+		dies  = "touch state/start-check.saving; echo killed >&2; exit 137"
+	)
+	for _, c := range []struct{ name, java, want string }{{
+		name: "once", java: "[ ! -e state/start-check.saving ] || exit 0; " + dies,
+		want: scans + "waiting: cannot save the committed records that the leaders do not have: " +
+			"exit code 137: killed\nthe files are checked again\n" + scans,
+	}, {
+		name: "until root ends the wait", java: "touch override; " + dies,
+		want: scans + failedPrefix + "exit code 137: killed\n",
+	}} {
+		t.Run(c.name, func(t *testing.T) {
+			m := newTestMachine(t)
+			m.write(t, "bin/java", "#!/bin/sh\n"+c.java+"\n")
+			m.write(t, "bin/sleep", "#!/bin/sh\n")
+			m.write(t, "a/replication-offset-checkpoint", "t 0 5\n")
+			m.write(t, "b/replication-offset-checkpoint", "")
+			got := m.shell(t, "rm override; "+runCheck+"; test ! -e state/start-check.saving")
 			if got != c.want {
 				t.Errorf("got %q, want %q", got, c.want)
 			}

@@ -13,6 +13,10 @@
 // A delay is therefore enough only with ZooKeeper. The check waits until the broker is neither in the ISR nor the last known leader
 // of its incomplete replicas, and elects the best other replica of a partition that waits for it.
 //
+// A short replica can still come to lead, for example after the bounded wait. Before a broker starts, the check
+// therefore asks the running leaders where its logs diverge (Leaders), and saves the committed records that it is about
+// to truncate (Rescue). Electing the returning replica instead would erase whatever producers have written since.
+//
 // The Java part has one class for each decision. Replica defines a complete log, Comparison decides on an election, and
 // Wait maps the other nodes' Situation to a deadline. testdata/Rules.java tests them without a cluster.
 //

@@ -58,12 +58,16 @@ func withCalculatorHint(f report.Finding, jobs []inventory.Job) report.Finding {
 	return f
 }
 
-func (c *checker) readCheckpoints(ctx context.Context, r *recorder) []startcheck.Checkpoint {
+// reachableBrokerMachines omits the machines that checkMachines reports as unreachable.
+func (c *checker) reachableBrokerMachines(ctx context.Context) []string {
 	states, _ := c.states(ctx, time.Time{})
-	reachable := slices.DeleteFunc(brokerMachines(c.cluster), func(name string) bool { // checkMachines reports the others
+	return slices.DeleteFunc(brokerMachines(c.cluster), func(name string) bool {
 		return !slices.ContainsFunc(states, func(m status.Machine) bool { return m.Name == name && m.Err == nil })
 	})
-	return slices.Concat(parallel.Map(reachable, func(name string) []startcheck.Checkpoint {
+}
+
+func (c *checker) readCheckpoints(ctx context.Context, r *recorder) []startcheck.Checkpoint {
+	return slices.Concat(parallel.Map(c.reachableBrokerMachines(ctx), func(name string) []startcheck.Checkpoint {
 		found, err := startcheck.ReadCheckpoints(ctx, c.On(name), time.Now())
 		if err != nil {
 			r.fail(report.Unchecked(name, "for records that a crash has lost", err))

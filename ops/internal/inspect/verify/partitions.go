@@ -41,13 +41,14 @@ const (
 // racks, no partition may have all of its replicas in one rack. No in-sync replica may have deleted unexpired records
 // that its leader still has, and no leader may be missing records that were committed before a crash.
 // No message size limit may reject every write or offset commit. The check warns about topics that need every
-// replica to accept a write.
+// replica to accept a write, and names the records that brokers have saved before truncating them.
 func checkPartitions(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("waiting for a broker to describe the partitions")
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	wg.Go(func() { checkGaps(ctx, c, r) })
 	wg.Go(func() { checkLostRecords(ctx, c, r) })
+	wg.Go(func() { checkSavedRecords(ctx, c, r) })
 	var topics []status.Topic
 	var s settings
 	r.fail(c.settle(ctx, partitionsSettle, func(from time.Time) []report.Finding {

@@ -72,6 +72,7 @@ var (
 		"read the start check's wait":                 script.readWait,
 		"read the high watermarks of earlier crashes": script.succeed,
 		"read the clock":                              script.readClock,
+		"list the saved records":                      script.succeed,
 		"read the hook marker":                        script.readHookMarker,
 		"remove the hook marker":                      script.removeHookMarker,
 		// These print nothing for valid files, and without clients.

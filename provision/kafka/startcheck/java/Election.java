@@ -100,6 +100,7 @@ final class Election {
       for (Replica own : offline) {
         if (Optional.empty().equals(results.get(own.partition))) {
           own.outlook = Replica.Outlook.FOLLOWS;
+          own.state.offline = false;
           System.out.println("elected the best other replica of " + own.partition + " among " + copies.get(own.partition));
         }
       }

@@ -42,6 +42,11 @@ final class LogDirs {
     return all().stream().filter(Replica::incomplete).collect(Collectors.toList());
   }
 
+  /** Omits a directory without a checkpoint, which may be the mount point of a missing disk. */
+  List<Path> inUse() {
+    return dirs.stream().filter(dir -> Files.exists(dir.resolve(CHECKPOINT))).collect(Collectors.toList());
+  }
+
   long missingRecords() {
     return all().stream().mapToLong(Replica::missingRecords).sum();
   }
@@ -108,6 +113,7 @@ final class LogDirs {
     Map<TopicPartition, Long> watermarks = offsets(checkpoint);
     Map<TopicPartition, Long> recoveryPoints = offsets(recovery);
     Map<TopicPartition, Long> cleaned = offsets(dir.resolve("cleaner-offset-checkpoint"));
+    Map<TopicPartition, Long> starts = offsets(dir.resolve("log-start-offset-checkpoint"));
     long written = modified(checkpoint);
     lastUsed = Math.max(lastUsed, written);
     // Kafka rewrites the recovery points as soon as it deletes a replica (LogManager.asyncDelete), but not the high watermarks.
@@ -121,6 +127,7 @@ final class LogDirs {
       }
       try {
         Replica replica = new Replica(partition, committed);
+        replica.start = starts.getOrDefault(partition, 0L);
         long recoveryPoint = recoveryPoints.getOrDefault(partition, 0L);
         replica.read(log, recoveryPoint, cleaned.getOrDefault(partition, 0L), VALIDATED_BYTES / watermarks.size());
         replicas.put(partition, replica);

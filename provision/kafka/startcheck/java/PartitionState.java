@@ -5,6 +5,8 @@ final class PartitionState {
   String topicId = Replica.NO_ID;
   int leaderEpoch = Replica.UNKNOWN;
   boolean offline;
+  /** Only a Leadership sets the leader. */
+  int leader = -1;
   List<Integer> replicas = List.of();
   List<Integer> isr = List.of();
   List<Integer> eligible = List.of();

@@ -4,6 +4,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.apache.kafka.clients.ClientUtils;
 import org.apache.kafka.clients.admin.AdminClientConfig;
@@ -13,6 +14,13 @@ import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderPartition;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderTopic;
+import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
+import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.EpochEndOffset;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.network.NetworkSend;
 import org.apache.kafka.common.network.Selector;
@@ -25,7 +33,7 @@ import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.common.utils.Timer;
 
-/** Reads where the logs of another broker end. Kafka's public clients send these requests only to leaders. */
+/** Reads where the logs of another broker and their epochs end. Kafka's public clients cannot send these requests. */
 final class PeerLogs implements AutoCloseable {
   private static final int DEBUGGING_REPLICA = -2;
   private static final long LATEST = -1;
@@ -52,10 +60,29 @@ final class PeerLogs implements AutoCloseable {
     }
   }
 
+  Leadership leadership(Set<String> topics) throws IOException {
+    MetadataRequestData request = new MetadataRequestData().setAllowAutoTopicCreation(false);
+    topics.forEach(name -> request.topics().add(new MetadataRequestData.MetadataRequestTopic().setName(name)));
+    return new Leadership((MetadataResponseData) call(request, 10));
+  }
+
+  /** Returns where the given leader epochs end. Only a partition's leader responds without an error. */
+  Map<TopicPartition, EpochEndOffset> epochEnds(Map<TopicPartition, Integer> epochs) throws IOException {
+    Map<String, OffsetForLeaderTopic> topics = new HashMap<>();
+    epochs.forEach((partition, epoch) -> topics
+        .computeIfAbsent(partition.topic(), name -> new OffsetForLeaderTopic().setTopic(name))
+        .partitions().add(new OffsetForLeaderPartition().setPartition(partition.partition()).setLeaderEpoch(epoch)));
+    OffsetForLeaderEpochRequestData request = new OffsetForLeaderEpochRequestData().setReplicaId(DEBUGGING_REPLICA);
+    request.topics().addAll(topics.values());
+    Map<TopicPartition, EpochEndOffset> all = new HashMap<>();
+    for (var topic : ((OffsetForLeaderEpochResponseData) call(request, 4)).topics()) {
+      topic.partitions().forEach(end -> all.put(new TopicPartition(topic.topic(), end.partition()), end));
+    }
+    return all;
+  }
+
   /** Omits the partitions for which the broker returns an error. */
   Map<TopicPartition, Copy> read(List<TopicPartition> partitions) throws IOException {
-    selector.connect(ID, new InetSocketAddress(broker.host(), broker.port()), Selector.USE_DEFAULT_BUFFER_SIZE, Selector.USE_DEFAULT_BUFFER_SIZE);
-    await(() -> selector.isChannelReady(ID));
     ListOffsetsRequestData request = new ListOffsetsRequestData().setReplicaId(DEBUGGING_REPLICA);
     partitions.forEach(p -> request.topics().add(new ListOffsetsRequestData.ListOffsetsTopic().setName(p.topic())
         .setPartitions(List.of(new ListOffsetsRequestData.ListOffsetsPartition().setPartitionIndex(p.partition()).setTimestamp(LATEST)))));
@@ -139,6 +166,11 @@ final class PeerLogs implements AutoCloseable {
   }
 
   private ApiMessage call(ApiMessage request, int version) throws IOException {
+    if (!selector.isChannelReady(ID)) {
+      InetSocketAddress address = new InetSocketAddress(broker.host(), broker.port());
+      selector.connect(ID, address, Selector.USE_DEFAULT_BUFFER_SIZE, Selector.USE_DEFAULT_BUFFER_SIZE);
+      await(() -> selector.isChannelReady(ID));
+    }
     RequestHeader header = new RequestHeader(ApiKeys.forId(request.apiKey()), (short) version, "weir-start-check", 0);
     selector.send(new NetworkSend(ID, SendBuilder.buildRequestSend(header, request)));
     await(() -> !selector.completedReceives().isEmpty());
@@ -151,7 +183,7 @@ final class PeerLogs implements AutoCloseable {
       selector.poll(timer.remainingMs());
       timer.update();
       if (timer.isExpired() || !selector.disconnected().isEmpty()) {
-        throw new IOException("broker " + broker.id() + " does not respond");
+        throw new IOException("the broker on " + broker.host() + " does not respond");
       }
     } while (!condition.getAsBoolean());
   }

@@ -2,12 +2,14 @@ import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Collectors;
+import java.util.function.Consumer;
 import org.apache.kafka.common.utils.Utils;
 
 /** Finds the other nodes. */
@@ -21,17 +23,22 @@ final class Peers {
   /** Connects to all host:port addresses concurrently. */
   static Map<String, Port> probe(List<String> addresses) throws InterruptedException {
     Map<String, Port> all = new ConcurrentHashMap<>();
-    List<Thread> threads = addresses.stream().map(at -> new Thread(() -> all.put(at, probe(at)))).collect(Collectors.toList());
+    concurrently(addresses, at -> all.put(at, probe(Utils.getHost(at), Utils.getPort(at))));
+    return all;
+  }
+
+  static <T> void concurrently(Collection<T> items, Consumer<T> action) throws InterruptedException {
+    List<Thread> threads = new ArrayList<>();
+    items.forEach(item -> threads.add(new Thread(() -> action.accept(item))));
     threads.forEach(Thread::start);
     for (Thread thread : threads) {
       thread.join();
     }
-    return all;
   }
 
-  private static Port probe(String address) {
+  static Port probe(String host, int port) {
     try (Socket socket = new Socket()) {
-      socket.connect(new InetSocketAddress(Utils.getHost(address), Utils.getPort(address)), CONNECT_MS);
+      socket.connect(new InetSocketAddress(host, port), CONNECT_MS);
       return Port.OPEN;
     } catch (IOException e) {
       return e instanceof ConnectException && String.valueOf(e.getMessage()).contains("refused") ? Port.REFUSED : Port.UNREACHABLE;
@@ -52,7 +59,7 @@ final class Peers {
   }
 
   /** Logs a failed request, which the next poll repeats. */
-  static void logFailure(String action, Exception e) {
+  static synchronized void logFailure(String action, Exception e) {
     String text = "cannot " + action + ": " + (e.getCause() == null ? e : e.getCause());
     if (!text.equals(lastFailure)) {
       System.out.println(text);

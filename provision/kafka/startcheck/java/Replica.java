@@ -5,6 +5,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -22,6 +23,9 @@ final class Replica {
   /** The checkpointed high watermark. */
   final long committed;
   String topicId = NO_ID;
+  Path dir;
+  /** The checkpointed log start offset. The records before it were deleted on request. */
+  long start;
   /** The replica has no segment. */
   boolean missing = true;
   long end;
@@ -103,6 +107,16 @@ final class Replica {
     return next == null ? Long.MAX_VALUE : next.getValue();
   }
 
+  /** Returns the first offset of each leader epoch that has committed records. It is empty without a segment. */
+  NavigableMap<Integer, Long> committedEpochs() {
+    TreeMap<Integer, Long> found = new TreeMap<>(missing ? Map.of() : epochs);
+    if (found.isEmpty() && endEpoch != UNKNOWN) {
+      found.put(endEpoch, 0L);
+    }
+    found.values().removeIf(first -> first >= committed);
+    return found;
+  }
+
   /** Returns another broker's copy without the records that may diverge from this replica's history. */
   Copy withoutDivergence(Copy other) {
     if (other.epoch == UNKNOWN || epochs.higherKey(other.epoch) == null) {
@@ -124,6 +138,7 @@ final class Replica {
    * cleaner has compacted the offsets below cleanedUpTo.
    */
   void read(Path dir, long recoveryPoint, long cleanedUpTo, long validatedBytes) throws IOException {
+    this.dir = dir;
     List<Path> files = Segment.list(dir, ".log");
     missing = files.isEmpty();
     for (int i = 0; i < files.size(); i++) {
@@ -183,9 +198,14 @@ final class Replica {
     holes.clear();
   }
 
+  /** Reports whether the metadata describes this replica's topic, and not a later one with the same name. */
+  boolean isOf(PartitionState found) {
+    return topicId.equals(NO_ID) || found.topicId.equals(NO_ID) || topicId.equals(found.topicId);
+  }
+
   /** Reports whether the metadata describes this replica's topic, and takes the facts from it that were lost with the files. */
   boolean identify(PartitionState found) {
-    if (!topicId.equals(NO_ID) && !found.topicId.equals(NO_ID) && !topicId.equals(found.topicId)) {
+    if (!isOf(found)) {
       return false;
     }
     state = found;

@@ -7,7 +7,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -18,18 +17,54 @@ final class Segment {
   private static final Pattern NAME = Pattern.compile("0\\d{19}(-\\d+)?\\.[a-z]+");
   private static final int INDEX_ENTRY_BYTES = 8;
 
+  interface Visitor {
+    void visit(Batch batch) throws IOException;
+  }
+
+  /** Tests an entry of an offset index. The offset is relative to the segment. */
+  private interface IndexFilter {
+    boolean accepts(int offset, int position);
+  }
+
   /** The header of a record batch, or of a message in the older formats. */
   static final class Batch {
     /** The positions of the fields. */
     static final int LENGTH = 8, LEADER_EPOCH = 12, MAGIC = 16, CRC = 17, ATTRIBUTES = 21, LAST_OFFSET_DELTA = 23, RECORDS = 61;
+    static final int PRODUCER_ID = 43;
+    static final int TRANSACTIONAL = 0x10, CONTROL = 0x20;
     static final int MIN_LEGACY_BYTES = 26;
     /** Only this much of a batch is kept, because a corrupt length must not exhaust the heap. The metadata log's batches are smaller. */
     static final int MAX_KEPT_BYTES = 16 << 20;
 
     final ByteBuffer bytes;
+    private final FileChannel channel;
+    private final long position;
 
-    Batch(ByteBuffer bytes) {
+    Batch(ByteBuffer bytes, FileChannel channel, long position) {
       this.bytes = bytes;
+      this.channel = channel;
+      this.position = position;
+    }
+
+    /** Returns all bytes, even beyond MAX_KEPT_BYTES. Only a visitor can call it. */
+    ByteBuffer whole() throws IOException {
+      long size = (long) bytes.getInt(LENGTH) + LEADER_EPOCH;
+      if (size > bytes.limit()) {
+        return channel.map(FileChannel.MapMode.READ_ONLY, position, size);
+      }
+      return bytes.duplicate().rewind();
+    }
+
+    boolean isControl() {
+      return !legacy() && (bytes.getShort(ATTRIBUTES) & CONTROL) != 0;
+    }
+
+    boolean isTransactional() {
+      return !legacy() && (bytes.getShort(ATTRIBUTES) & TRANSACTIONAL) != 0;
+    }
+
+    long producerId() {
+      return bytes.getLong(PRODUCER_ID);
     }
 
     boolean legacy() {
@@ -65,9 +100,10 @@ final class Segment {
   }
 
   /** Visits the valid batches in at least the given bytes at the end of a file, and reports whether nothing follows them. */
-  static boolean readTail(Path file, long bytes, Consumer<Batch> visit) throws IOException {
+  static boolean readTail(Path file, long bytes, Visitor visit) throws IOException {
     try (FileChannel channel = FileChannel.open(file)) {
-      long from = indexedPosition(file, channel.size() - bytes);
+      long limit = channel.size() - bytes;
+      long from = limit <= 0 ? 0 : indexedPosition(file, (offset, position) -> position < limit);
       long end = read(channel, from, visit);
       if (end == from && from > 0) { // the index is not reliable after a crash
         end = read(channel, 0, visit);
@@ -76,8 +112,28 @@ final class Segment {
     }
   }
 
+  /** Visits the valid batches that end after an offset. The index spares it most of the earlier ones. */
+  static void readFrom(Path file, long first, Visitor visit) throws IOException {
+    try (FileChannel channel = FileChannel.open(file)) {
+      long relative = first - baseOffset(file);
+      long from = indexedPosition(file, (offset, position) -> offset < relative);
+      ByteBuffer base = ByteBuffer.allocate(Long.BYTES);
+      if (channel.read(base, from) < Long.BYTES || base.getLong(0) > first) { // the index is not reliable after a crash
+        from = 0;
+      }
+      Visitor later = batch -> {
+        if (batch.nextOffset() > first) {
+          visit.visit(batch);
+        }
+      };
+      if (read(channel, from, later) == from && from > 0) {
+        read(channel, 0, later);
+      }
+    }
+  }
+
   /** Returns the position at which the valid batches end. */
-  private static long read(FileChannel channel, long position, Consumer<Batch> visit) throws IOException {
+  private static long read(FileChannel channel, long position, Visitor visit) throws IOException {
     InputStream in = new BufferedInputStream(Channels.newInputStream(channel.position(position)), 1 << 16);
     for (long end = channel.size(); end - position >= Batch.MIN_LEGACY_BYTES; ) {
       byte[] prefix = in.readNBytes(Batch.LEADER_EPOCH);
@@ -85,7 +141,8 @@ final class Segment {
       if (size < Batch.MIN_LEGACY_BYTES || size > end - position) {
         break;
       }
-      Batch batch = new Batch(ByteBuffer.allocate((int) Math.min(size, Batch.MAX_KEPT_BYTES)).put(prefix));
+      ByteBuffer kept = ByteBuffer.allocate((int) Math.min(size, Batch.MAX_KEPT_BYTES)).put(prefix);
+      Batch batch = new Batch(kept, channel, position);
       in.readNBytes(batch.bytes.array(), prefix.length, batch.bytes.remaining());
       CRC32C crc = new CRC32C();
       crc.update(batch.bytes.position(Batch.ATTRIBUTES));
@@ -95,16 +152,16 @@ final class Segment {
       if (!batch.legacy() && (size < Batch.RECORDS || (int) crc.getValue() != batch.bytes.getInt(Batch.CRC))) {
         break;
       }
-      visit.accept(batch);
+      visit.visit(batch);
       position += size;
     }
     return position;
   }
 
-  /** Returns the last position below the limit that the segment's offset index lists, or 0. An active index ends with zeros. */
-  private static long indexedPosition(Path segment, long limit) throws IOException {
+  /** Returns the position in the last index entry that the filter accepts, or 0. An active index ends with zeros. */
+  private static long indexedPosition(Path segment, IndexFilter filter) throws IOException {
     Path file = segment.resolveSibling(segment.getFileName().toString().replace(".log", ".index"));
-    if (limit <= 0 || !Files.exists(file)) {
+    if (!Files.exists(file)) {
       return 0;
     }
     try (FileChannel index = FileChannel.open(file)) {
@@ -114,7 +171,7 @@ final class Segment {
         ByteBuffer entry = ByteBuffer.allocate(INDEX_ENTRY_BYTES);
         index.read(entry, middle * INDEX_ENTRY_BYTES);
         int position = entry.getInt(Integer.BYTES);
-        if (position > 0 && position < limit) {
+        if (position > 0 && filter.accepts(entry.getInt(0), position)) {
           found = position;
           low = middle + 1;
         } else {

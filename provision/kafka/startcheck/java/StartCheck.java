@@ -1,4 +1,3 @@
-import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -6,11 +5,14 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
 
-/** Compares a broker's logs with its high-watermark checkpoint, and exits once the broker cannot lead with an incomplete replica. */
+/**
+ * Compares a broker's logs with its high-watermark checkpoint. It exits once the broker can neither lead with an
+ * incomplete replica, nor truncate the only copy of a committed record to follow a running leader.
+ */
 final class StartCheck {
-  private static final long POLL_MS = 2000;
+  static final long POLL_MS = 2000;
   /** The exit code with which the script runs the check again. */
-  private static final int FILES_CHANGED = 75;
+  static final int FILES_CHANGED = 75;
 
   private final Options options;
   private final LogDirs logs;
@@ -18,7 +20,7 @@ final class StartCheck {
   private final Wait wait;
   /** The replicas of an empty log directory are unknown until the cluster has listed them. */
   private boolean unlisted;
-  private String status = "";
+  private final Status status = new Status();
 
   public static void main(String[] args) throws Exception {
     Options options = new Options(args);
@@ -26,6 +28,10 @@ final class StartCheck {
     if (options.empty || !logs.incomplete().isEmpty()) {
       logs.forceRecovery();
       new StartCheck(options, logs).run();
+    }
+    if (!options.cannotStart) {
+      new Rescue(options, logs).run();
+      logs.truncateFollowersAtHoles();
     }
     CommittedOffsets.record(options.state("committed"), logs, !options.cannotStart);
     System.exit(0); // the clients' threads are still running
@@ -65,7 +71,7 @@ final class StartCheck {
       }
     }
     if (!options.cannotStart) {
-      logs.truncateFollowersAtHoles();
+      status.set("comparing the logs with their leaders");
     }
   }
 
@@ -143,14 +149,6 @@ final class StartCheck {
     String cause = options.empty ? "a log directory is empty (log.dirs=" + options.server.getProperty("log.dirs") + ")"
         : blocking.get(0) + (blocking.size() > 1 ? ", and " + (blocking.size() - 1) + " more are incomplete" : "");
     String text = "waiting: " + cause + "; the broker starts once other brokers lead the affected partitions" + wait.describe();
-    if (!text.equals(status)) {
-      status = text;
-      System.out.println(text);
-      try {
-        new ProcessBuilder("systemd-notify", "--status=" + text).inheritIO().start().waitFor();
-      } catch (IOException e) {
-        System.out.println("cannot set the unit's status: " + e.getMessage());
-      }
-    }
+    status.set(text);
   }
 }

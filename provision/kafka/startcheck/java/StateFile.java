@@ -37,7 +37,7 @@ final class StateFile {
     }
   }
 
-  private static void flush(Path path) throws IOException {
+  static void flush(Path path) throws IOException {
     try (FileChannel channel = FileChannel.open(path)) {
       channel.force(true);
     }

@@ -24,7 +24,6 @@ import org.apache.kafka.metadata.MetadataRecordSerde;
 
 /** Replays the brokers, assignments and leader epochs in a node's metadata log, which Kafka fsyncs. */
 final class MetadataLog {
-  private static final int CONTROL_BATCH = 0x20;
   private static final int NO_LEADER_CHANGE = -2;
   private static final int NO_FENCING_CHANGE = 0;
   private static final int FENCE = 1;
@@ -71,7 +70,7 @@ final class MetadataLog {
   }
 
   private void replay(Segment.Batch batch) {
-    if ((batch.bytes.getShort(Segment.Batch.ATTRIBUTES) & CONTROL_BATCH) != 0) {
+    if (batch.isControl()) {
       return;
     }
     ByteBufferAccessor records = new ByteBufferAccessor(batch.bytes.position(Segment.Batch.RECORDS));
