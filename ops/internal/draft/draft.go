@@ -242,10 +242,9 @@ log.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 3, transa
       controllers: {{"{"}}{{.}}{{"}"}}
       {{- end}}
       tls: {}
-      {{- if and .Own (not .Presets.Unauthenticated)}}
+      {{- if .Own}}
       # Clients must authenticate. Declare their ACLs under users (see docs/users.md).
       security: {}
-      {{- else if .Own}}{{template "anonymous"}}
       {{- end}}
       {{- template "published" .Published}}
       {{- template "reserve" .DiskReserve}}

@@ -11,9 +11,8 @@ import (
 // presets holds the optional components' additions to a stack file.
 type presets struct {
 	// Sections is their YAML, indented for the cluster's key.
-	Sections        string
-	DemoJobs        []string
-	Unauthenticated bool
+	Sections string
+	DemoJobs []string
 }
 
 // presets combines the presets of the default components and then of the requested components. existing is
@@ -36,7 +35,6 @@ func (d Draft) presets(machines []string, existing bool) (all presets) {
 		if p.DemoJob != "" {
 			all.DemoJobs = append(all.DemoJobs, p.DemoJob)
 		}
-		all.Unauthenticated = all.Unauthenticated || p.Unauthenticated
 	}
 	return all
 }

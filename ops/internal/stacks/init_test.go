@@ -41,7 +41,7 @@ func TestInit_AllDraftsAreValid(t *testing.T) {
 			t.Errorf("%+v: %v, for\n%s", f, err, text)
 		} else if own := len(config.Kafka.Controllers); config.ZooKeeper == nil && machines > 5 && own != 3 {
 			t.Errorf("%+v: %d controllers for %d brokers, want 3", f, own, machines)
-		} else if d.KRaft && !d.Article && f.containers == 0 && config.Spark == nil && config.Kafka.Security == nil {
+		} else if d.KRaft && !d.Article && f.containers == 0 && config.Kafka.Security == nil {
 			t.Errorf("%+v: the cluster is not secured:\n%s", f, text)
 		}
 	}

@@ -71,8 +71,6 @@ type Preset struct {
 	// OldestKafka is the oldest Kafka version that a component with a flag supports. It is newer than the
 	// article's.
 	OldestKafka string
-	// Unauthenticated is true if the stack file should not enable authentication.
-	Unauthenticated bool
 }
 
 // WebUI describes a web UI that ops open forwards if its argument is the component's name.

@@ -42,7 +42,7 @@ restarted once all others are registered and every job has executors.`,
 		Preset: &descriptor.Preset{
 			Usage:    "add HDFS and Spark; with --demo, also run the popularity calculator on Spark",
 			Sections: sections,
-			DemoJob:  spark.JobKind, OldestKafka: "0.10", Unauthenticated: true,
+			DemoJob:  spark.JobKind, OldestKafka: "0.10",
 		},
 		WebUI: &descriptor.WebUI{
 			Help: `"ops open spark" forwards the Spark master's web UI in the same way. It links to the UIs of the
