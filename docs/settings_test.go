@@ -61,6 +61,7 @@ var descriptions = map[string]string{
 	"admin.enableServer":                       "The admin server is disabled because it would occupy port 8080.",
 	"autopurge.snapRetainCount":                "The number of snapshots that a purge keeps.",
 	"autopurge.purgeInterval":                  "The interval between purges, in hours. By default, ZooKeeper never purges old snapshots.",
+	"clientPortAddress":                        "The machine's address. Clients cannot connect on other interfaces.",
 	"maxClientCnxns":                           "The maximum number of connections from one client address.",
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	paths "path"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -23,8 +24,8 @@ var errIncomplete = errors.New("file is missing or incomplete")
 // Read reconstructs the spec and the member's ID from a member's files; it is the inverse of [States] for one
 // machine. texts holds the machine's files by path.
 //
-// Members lists every server named in the files, in order and without machine names. Release and Adopt are left
-// unset, because no file records them. Manually edited settings are returned in Config, because they are in
+// Members lists every server named in the files, in order and without machine names. Release is left
+// unset, because no file records it. Manually edited settings are returned in Config, because they are in
 // effect.
 func Read(texts map[string]string) (s Spec, id int, err error) {
 	unit, err := systemd.Read(texts[machine.UnitDir+"/"+Unit])
@@ -39,6 +40,7 @@ func Read(texts map[string]string) (s Spec, id int, err error) {
 	s.Heap, s.JVMOptions = unit.JVMSettings()
 	s.Layout = layout.Layout{User: unit.User, ConfigDir: paths.Dir(file), DataDir: paths.Clean(lines["dataDir"])}
 	s.Plain = !strings.HasPrefix(texts[file], "#")
+	_, s.Adopt = texts[s.Layout.ConfigDir+"/"+adoptedFile]
 	for _, m := range serverLine.FindAllStringSubmatch(texts[file], -1) {
 		s.Members = append(s.Members, Member{ID: number(m[1]), Address: m[2]})
 		s.PeerPort, s.ElectionPort = number(m[3]), number(m[4])
@@ -49,8 +51,18 @@ func Read(texts map[string]string) (s Spec, id int, err error) {
 	if id = number(strings.TrimSpace(texts[myid])); id == 0 {
 		return s, 0, errorIn(myid, nil)
 	}
-	s.Config, err = s.userConfig(texts[file], lines)
+	var own Member
+	if i := slices.IndexFunc(s.Members, func(m Member) bool { return m.ID == id }); i >= 0 {
+		own = s.Members[i]
+	}
+	s.Config, err = userConfig(s.properties(own), texts[file], lines)
 	return s, id, err
+}
+
+// ListensEverywhere reports whether the member with the given files has no [AddressSetting]. s is the result of [Read].
+func (s Spec) ListensEverywhere(texts map[string]string) bool {
+	lines, _ := properties.Parse(texts[s.ConfigFile()]) // Read has parsed it
+	return lines[AddressSetting] == ""
 }
 
 func errorIn(file string, err error) error {
@@ -64,13 +76,12 @@ func number(text string) int {
 }
 
 // userConfig returns the user's settings: the ones marked as such in the file, and the ones whose values differ
-// from weir's.
-func (s Spec) userConfig(text string, lines map[string]string) (map[string]string, error) {
+// from those in the generated file.
+func userConfig(file properties.File, text string, lines map[string]string) (map[string]string, error) {
 	own, err := properties.Overrides(text)
 	if err != nil {
 		return nil, err
 	}
-	file := s.properties()
 	written := map[string]string{}
 	for _, section := range file {
 		for _, line := range section.Settings {

@@ -39,8 +39,10 @@ func TestRead_RoundTrip(t *testing.T) {
 		"with custom settings, including a default value": func(s *Spec) {
 			s.Config = map[string]string{"maxClientCnxns": "60", "autopurge.purgeInterval": "1", "snapCount": "5000"}
 		},
-		"in plain files": func(s *Spec) { s.Plain, s.Config = true, map[string]string{"maxClientCnxns": "9"} },
-		"alone":          func(s *Spec) { s.Members = s.Members[:1] },
+		"on all interfaces": func(s *Spec) { s.Config[AddressSetting] = "0.0.0.0" },
+		"adopted":           func(s *Spec) { s.Adopt = true },
+		"in plain files":    func(s *Spec) { s.Plain, s.Config = true, map[string]string{"maxClientCnxns": "9"} },
+		"alone":             func(s *Spec) { s.Members = s.Members[:1] },
 	} {
 		t.Run(name, func(t *testing.T) {
 			want := readable(change)

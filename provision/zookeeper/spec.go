@@ -16,6 +16,7 @@ package zookeeper
 import (
 	"fmt"
 	"strconv"
+	"strings"
 
 	"weir/provision/machine"
 	"weir/provision/machine/jvm"
@@ -98,9 +99,22 @@ func (s Spec) ConfigFile() string {
 // only srvr by default.
 const fourLetterWords = "conf,mntr,ruok,srvr"
 
-// properties returns zookeeper.properties: the article's settings in their original order, followed by the
+// AddressSetting is the setting that limits the client port to one address. The peer and election ports use the
+// address in the member's server.N line.
+const AddressSetting = "clientPortAddress"
+
+// BindsAddress reports whether weir limits each member's client port to the member's address. It does so even if the
+// brokers listen on all interfaces, because they connect only to that address, and ZooKeeper has no authentication.
+//
+// An adopted ensemble may have other clients. quorumListenOnAllIPs indicates that the members cannot bind to their
+// addresses, such as names that resolve to a loopback address.
+func (s Spec) BindsAddress() bool {
+	return !s.Plain && !s.Adopt && !strings.EqualFold(s.Config["quorumListenOnAllIPs"], "true")
+}
+
+// properties returns a member's zookeeper.properties: the article's settings in their original order, followed by the
 // settings needed for long-term operation.
-func (s Spec) properties() properties.File {
+func (s Spec) properties(own Member) properties.File {
 	article := properties.Section{
 		Title: "Written by weir; changes by hand are undone.\nThe article's settings.",
 		Settings: []properties.Setting{
@@ -133,6 +147,11 @@ func (s Spec) properties() properties.File {
 			{Key: "autopurge.purgeInterval", Value: "24"},
 			{Key: "maxClientCnxns", Value: "60", Note: "connections from one client address"},
 		},
+	}
+	if s.BindsAddress() {
+		today.Settings = append(today.Settings, properties.Setting{
+			Key: AddressSetting, Value: own.Address, Note: "the default is all interfaces",
+		})
 	}
 	return properties.File{article, today}.Override(s.Config)
 }

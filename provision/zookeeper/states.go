@@ -36,7 +36,7 @@ func States(s Spec) (map[string]machine.State, error) {
 }
 
 func (s Spec) state(m Member) machine.State {
-	config := s.Layout.ConfigFile("zookeeper.properties", s.properties().String())
+	config := s.Layout.ConfigFile("zookeeper.properties", s.properties(m).String())
 	logging := s.Layout.LoggingFile(Component, "log4j.properties", log4j)
 	unit := s.unit(m, config.Path, logging.Path).File(Unit)
 	config.Fixed, unit.Fixed = s.fixed(), []machine.Fixed{machine.FixedUser(Component, hintStopAll)}
@@ -48,6 +48,9 @@ func (s Spec) state(m Member) machine.State {
 	state.Releases[0].Accepts = []string{machine.Series(s.Release.Version)} // the ensemble follows Kafka's patch releases
 	state.Cluster, state.Component, state.Machine = s.Cluster, Component, m.Machine
 	state.Files = []machine.File{myid, config, logging, unit}
+	if s.Adopt && !s.Plain { // not in zookeeper.properties, where it would restart the member
+		state.Files = append(state.Files, s.Layout.ConfigFile(adoptedFile, adoptedText))
+	}
 	state.Services = []machine.Service{{
 		Unit:     Unit,
 		Watches:  []string{myid.Path, config.Path, logging.Path, unit.Path, s.Release.Link()},
@@ -58,6 +61,12 @@ func (s Spec) state(m Member) machine.State {
 	state.Requires.Reach, state.Requires.Listen, state.Requires.OpenFiles = s.reach(m), []string{m.Address}, OpenFiles
 	return state
 }
+
+// adoptedFile records Adopt, so that a recovered stack file keeps the client port on all interfaces.
+const (
+	adoptedFile = "adopted"
+	adoptedText = "# Written by weir. The stack file sets zookeeper.adopt.\n"
+)
 
 // takeover describes how to find a manually started member, and how long it may take to stop.
 var takeover = machine.Takeover{Main: Main, Starts: `zookeeper-server-start|zkServer|QuorumPeerMain`, Keys: []string{"dataDir"}, Timeout: stopTimeout}

@@ -198,3 +198,25 @@ func TestStates_FollowKafkaPatchReleases(t *testing.T) {
 		}
 	}
 }
+
+func TestStates_BindClientPortToAddress(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*Spec)
+		want   string
+	}{
+		"default":                    {nil, "a.example"},
+		"plain":                      {func(s *Spec) { s.Plain = true }, ""},
+		"adopted":                    {func(s *Spec) { s.Adopt = true }, ""},
+		"override":                   {func(s *Spec) { s.Config[AddressSetting] = "0.0.0.0" }, "0.0.0.0"},
+		"a quorum on all interfaces": {func(s *Spec) { s.Config["quorumListenOnAllIPs"] = "true" }, ""},
+	} {
+		states, err := States(readable(c.change))
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, rest, _ := strings.Cut(file(t, states["a"], "zookeeper.properties").Content, "\n"+AddressSetting+"=")
+		if got, _, _ := strings.Cut(rest, "\n"); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}

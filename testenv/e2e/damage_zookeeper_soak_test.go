@@ -86,7 +86,8 @@ func (c *filesCluster) rollAll(t *testing.T) {
 }
 
 func (c *filesCluster) zooKeeperShell(t *testing.T, command string) {
-	on(t, c.machine(1), "/opt/weir/kafka/current/bin/zookeeper-shell.sh localhost:2181 "+command)
+	m := c.machine(1)
+	on(t, m, "/opt/weir/kafka/current/bin/zookeeper-shell.sh "+m.Address+":2181 "+command)
 }
 
 func (c *filesCluster) follower(t *testing.T) int {

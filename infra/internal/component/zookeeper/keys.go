@@ -28,6 +28,6 @@ func (Component) Keys() []config.Key {
 				"is refused; mount the new disk at the existing path instead"},
 		{Name: "ZooKeeper.plain", How: config.Rolls, Risks: config.Data},
 		{Name: "ZooKeeper.config", How: config.Rolls},
-		{Name: "ZooKeeper.adopt", How: config.Live, Risks: config.Data, Recovery: config.Unlisted},
+		{Name: "ZooKeeper.adopt", How: config.Rolls, Risks: config.Data | config.Access, Recovery: config.Unlisted},
 	}
 }

@@ -15,12 +15,16 @@ import (
 func (Component) Discover(r *survey.Survey) (complete func()) {
 	var names, lists []string
 	var all []config.ZooKeeper
+	unbound := false
 	myids := map[string]int{} // keyed by address
 	for _, name := range r.MachinesWith(zookeeper.Component) {
 		s, id, err := zookeeper.Read(r.Remains[name].Texts)
 		if err != nil {
 			r.Add(name, "%v", err)
 			continue
+		}
+		if s.BindsAddress() && s.ListensEverywhere(r.Remains[name].Texts) {
+			unbound = true
 		}
 		var list []string
 		for _, m := range s.Members {
@@ -37,6 +41,10 @@ func (Component) Discover(r *survey.Survey) (complete func()) {
 	}
 	if len(all) == 0 {
 		return nil
+	}
+	if unbound { // as an earlier release wrote it, with or without zookeeper.adopt
+		r.Note("ZooKeeper listens on all interfaces, so `ops up` restarts its members in turn to limit them to their " +
+			"machines' addresses; if it has other clients that need those interfaces, add zookeeper.adopt: true")
 	}
 	var defaults config.ZooKeeper
 	carry.Copy(&defaults, zookeeper.Spec{}.WithDefaults())
