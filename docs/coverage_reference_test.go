@@ -92,6 +92,9 @@ var coverage = []struct{ feature, tests string }{
 	{"Backup to a directory, and restore", smoke + "/backup and restore, TestBackup_Ledger_Soak"},
 	{"Backup drills", "Backup_RestoresDeletedTopicAndGroup"},
 	{"Backup to S3 (SeaweedFS), versioning and encryption", "TestBackup_Acceptance_Soak, TestBackup_VersionedBuckets_Soak, TestBackup_Encryption_Soak"},
+	{"ZooKeeper's address, and the packet filters of monitoring and HDFS",
+		"TestEnsemble_ListensOnlyOnMachineAddress_Soak, TestHDFS_FiltersMachinesWithNames_Soak, " +
+			"TestMonitoring_SecuredClusterAcceptsOnlyItsMachines_Soak"},
 	{"HDFS and Spark", "Smoke_SparkCountsWithCheckpointsOnHDFS, HDFS_PreservesData, Spark_CountsEveryMessageOnce"},
 	{"The demo's calculator under faults", "Calculator_CountsExactlyOnceAcrossKills, TestCalculator_ExactlyOnceUnderRandomFaults_Soak, TestCalculator_RebuildRestoresHealth_Soak"},
 	{"Ranking a real site, and recovering its totals", "TestSite_FollowsManual_Soak, TestSite_TotalsSurviveLostMachine_Soak, TestCalculator_ResumesFromSnapshots_Soak, TestCalculator_KeepsTotalsAcrossBreaks_Soak"},

@@ -53,7 +53,7 @@ type HdfsArgs struct {
 	NameNode HdfsServer `pulumi:"nameNode"`
 	// The machines that run DataNodes, which store the blocks.
 	DataNodes []HdfsServer `pulumi:"dataNodes"`
-	// The IP addresses that are allowed to connect. If empty, all addresses are allowed.
+	// The IP addresses, CIDR blocks and host names that may connect, in addition to the servers.
 	Clients []string `pulumi:"clients,optional"`
 	// The replication factor of blocks. Defaults to 3, or to the number of DataNodes if there are fewer.
 	Replication *int `pulumi:"replication,optional"`

@@ -97,6 +97,9 @@ type JobArgs struct {
 	After []string `pulumi:"after,optional"`
 	// The TCP ports that the job listens on.
 	Ports []int `pulumi:"ports,optional"`
+	// The only IP addresses, CIDR blocks and host names that the job may exchange packets with, in addition to
+	// localhost. If omitted, the job has no packet filter.
+	Peers []string `pulumi:"peers,optional"`
 	// The system user that runs the job. It defaults to weir-job.
 	User *string `pulumi:"user,optional"`
 	// A value that the program reads from the file "secret" in $CREDENTIALS_DIRECTORY.

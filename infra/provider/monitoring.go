@@ -64,6 +64,11 @@ type MonitoringArgs struct {
 	SecondHome *string `pulumi:"secondHome,optional"`
 	// Whether Prometheus runs externally. If true, only its configuration files are written to the machine.
 	Elsewhere *bool `pulumi:"elsewhere,optional"`
+	// Whether the cluster is secured. If true, Prometheus and the machines' exporters accept only the nodes and the
+	// addresses in allow.
+	Secured *bool `pulumi:"secured,optional"`
+	// Further IP addresses and CIDR blocks that may connect. Setting it enables the packet filter in any cluster.
+	Allow []string `pulumi:"allow,optional"`
 	// How long metrics are retained. Defaults to 15d.
 	Retention *string `pulumi:"retention,optional"`
 	// The scrape interval in seconds. Defaults to 30.

@@ -3,6 +3,7 @@ package stack_test
 import (
 	"fmt"
 	"maps"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"weir/infra/stack"
 	"weir/provision/component/catalog"
 	"weir/provision/inventory"
+	"weir/provision/machine/systemd"
 )
 
 // monitored returns a stack file with the machines b, a and c, and the given monitoring section.
@@ -30,6 +32,8 @@ func TestMonitoring_Machines(t *testing.T) {
 		{section: "{alertmanager: 'am:9093', machines: [b]}", services: "b exporter, b prometheus"},
 		{section: "{machines: [a, b, c]}", problem: "must list one or two machines, got 3"},
 		{section: "{bind: 10.0.0.1}", problem: "must be the word address, 0.0.0.0 or ::"},
+		{section: "{allow: [prometheus.example.org]}", problem: "expected an IP address or a CIDR block"},
+		{section: "{allow: [10.0.9.1/24]}", problem: "use 10.0.9.1 for one host, or 10.0.9.0/24 for the network"},
 		{section: "{machines: [a, a]}", problem: "duplicate machine a"},
 		{section: "{machines: [a, gone]}", problem: `machine "gone" is not listed under machines`},
 		{section: "{machines: [a, b], prometheus: c}", problem: `machine "c" is not listed in monitoring.machines`},
@@ -148,6 +152,76 @@ func TestMonitoring_Bind(t *testing.T) {
 				t.Errorf("recovered %+v, %v; want bind %q", found.Config.Monitoring, problems, config.Monitoring.Bind)
 			}
 		})
+	}
+}
+
+func TestMonitoring_Filter(t *testing.T) {
+	const (
+		open     = "{mode: kraft, version: 4.4.0}"
+		secured  = "{mode: kraft, version: 4.4.0, tls: {}, security: {}}"
+		machines = "10.0.0.2 10.0.0.1 10.0.0.3"
+		allowed  = machines + " 10.0.0.1/32 10.0.9.0/24"
+	)
+	for _, c := range []struct{ kafka, monitoring, exporter, prometheus string }{
+		{open, "{}", "", ""},
+		{secured, "{}", machines, machines},
+		{secured, "{alertmanager: '10.0.0.9:9093'}", machines, machines + " 10.0.0.9"},
+		{secured, "{allow: [10.0.0.1, 10.0.9.0/24]}", allowed, allowed},
+		{open, "{allow: [10.0.0.1, 10.0.9.0/24]}", allowed, allowed},
+	} {
+		t.Run(c.kafka+c.monitoring, func(t *testing.T) {
+			const backup = "\n    backups: [{name: main, topics: [x], to: /mnt/backup}]"
+			file := strings.Replace(monitored(c.monitoring+backup), "zookeeper: {}\n    kafka: {}", "kafka: "+c.kafka, 1)
+			root, declared := projectWithJobs(t), recoverableCluster(t, file)
+			config, err := stack.Parse(stack.Source{Stack: "test", Root: root, Cluster: []byte(declared)})
+			if err != nil {
+				t.Fatal(err)
+			}
+			remains := installed(t, config, rendered(t, root, declared))
+			got := map[string]string{}
+			for path, text := range remains[len(remains)-1].Texts { // the first machine
+				if unit, _ := systemd.Read(text); len(unit.Peers) > 0 {
+					got[filepath.Base(path)] = strings.Join(unit.Peers, " ")
+				}
+			}
+			want := map[string]string{}
+			if c.exporter != "" {
+				want["weir-job-exporter.service"] = c.exporter
+				want["weir-prometheus.service"] = c.prometheus
+				want["weir-node-exporter.service"] = c.prometheus
+			}
+			if !maps.Equal(got, want) {
+				t.Errorf("got the filters %v, want %v", got, want)
+			}
+			found, problems := stack.Recover(remains, nil)
+			if len(problems) > 0 || !slices.Equal(found.Config.Monitoring.Allow, config.Monitoring.Allow) {
+				t.Errorf("recovered %+v, %v; want %v", found.Config.Monitoring, problems, config.Monitoring.Allow)
+			}
+		})
+	}
+}
+
+func TestMonitoring_ExternalPrometheusRequiresAllow(t *testing.T) {
+	const secured = "kafka: {mode: kraft, version: 4.4.0, tls: {}, security: {}}"
+	for _, c := range []struct {
+		kafka, monitoring string
+		refused, filtered bool
+	}{
+		{secured, "{prometheus: none}", true, false},
+		{secured, "{prometheus: none, allow: [10.0.9.5]}", false, true},
+		{secured, "{}", false, true},
+		{"kafka: {mode: kraft}", "{prometheus: none}", false, false},
+	} {
+		file := strings.Replace(monitored(c.monitoring), "zookeeper: {}\n    kafka: {}", c.kafka, 1)
+		config, err := stack.ParseFile(source("test"), []byte(file))
+		if err != nil {
+			t.Fatal(err)
+		}
+		refused := strings.Contains(fmt.Sprint(config.Unsafe().Err()), "monitoring.allow")
+		filtered := len(config.MonitoringSpec().ExporterPeers()) > 0
+		if refused != c.refused || filtered != c.filtered {
+			t.Errorf("%+v: got refused %t and filtered %t", c, refused, filtered)
+		}
 	}
 }
 

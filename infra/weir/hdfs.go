@@ -18,7 +18,7 @@ type Hdfs struct {
 
 	// The arguments from before an unfinished change, which some machines may still reflect.
 	Before pulumi.MapArrayOutput `pulumi:"before"`
-	// The IP addresses that are allowed to connect. If empty, all addresses are allowed.
+	// The IP addresses, CIDR blocks and host names that may connect, in addition to the servers.
 	Clients pulumi.StringArrayOutput `pulumi:"clients"`
 	// The name of the cluster that owns the machines.
 	Cluster pulumi.StringOutput `pulumi:"cluster"`
@@ -107,7 +107,7 @@ func HdfsExists(ctx *pulumi.Context,
 }
 
 type hdfsArgs struct {
-	// The IP addresses that are allowed to connect. If empty, all addresses are allowed.
+	// The IP addresses, CIDR blocks and host names that may connect, in addition to the servers.
 	Clients []string `pulumi:"clients"`
 	// The name of the cluster that owns the machines.
 	Cluster string `pulumi:"cluster"`
@@ -133,7 +133,7 @@ type hdfsArgs struct {
 
 // The set of arguments for constructing a Hdfs resource.
 type HdfsArgs struct {
-	// The IP addresses that are allowed to connect. If empty, all addresses are allowed.
+	// The IP addresses, CIDR blocks and host names that may connect, in addition to the servers.
 	Clients pulumi.StringArrayInput
 	// The name of the cluster that owns the machines.
 	Cluster pulumi.StringInput
@@ -199,7 +199,7 @@ func (o HdfsOutput) Before() pulumi.MapArrayOutput {
 	return o.ApplyT(func(v *Hdfs) pulumi.MapArrayOutput { return v.Before }).(pulumi.MapArrayOutput)
 }
 
-// The IP addresses that are allowed to connect. If empty, all addresses are allowed.
+// The IP addresses, CIDR blocks and host names that may connect, in addition to the servers.
 func (o HdfsOutput) Clients() pulumi.StringArrayOutput {
 	return o.ApplyT(func(v *Hdfs) pulumi.StringArrayOutput { return v.Clients }).(pulumi.StringArrayOutput)
 }

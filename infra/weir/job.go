@@ -46,6 +46,8 @@ type Job struct {
 	Machines ShownMapOutput `pulumi:"machines"`
 	// The name of the job, which must be unique within the cluster. Changing it replaces the job: the old job is removed first, and its data is kept unless deleteData was already set.
 	Name pulumi.StringOutput `pulumi:"name"`
+	// The only IP addresses, CIDR blocks and host names that the job may exchange packets with, in addition to localhost. If omitted, the job has no packet filter.
+	Peers pulumi.StringArrayOutput `pulumi:"peers"`
 	// The TCP ports that the job listens on.
 	Ports pulumi.IntArrayOutput `pulumi:"ports"`
 	// A value that the program reads from the file "secret" in $CREDENTIALS_DIRECTORY.
@@ -162,6 +164,8 @@ type jobArgs struct {
 	Machines map[string]Shown `pulumi:"machines"`
 	// The name of the job, which must be unique within the cluster. Changing it replaces the job: the old job is removed first, and its data is kept unless deleteData was already set.
 	Name string `pulumi:"name"`
+	// The only IP addresses, CIDR blocks and host names that the job may exchange packets with, in addition to localhost. If omitted, the job has no packet filter.
+	Peers []string `pulumi:"peers"`
 	// The TCP ports that the job listens on.
 	Ports []int `pulumi:"ports"`
 	// A value that the program reads from the file "secret" in $CREDENTIALS_DIRECTORY.
@@ -198,6 +202,8 @@ type JobArgs struct {
 	Machines ShownMapInput
 	// The name of the job, which must be unique within the cluster. Changing it replaces the job: the old job is removed first, and its data is kept unless deleteData was already set.
 	Name pulumi.StringInput
+	// The only IP addresses, CIDR blocks and host names that the job may exchange packets with, in addition to localhost. If omitted, the job has no packet filter.
+	Peers pulumi.StringArrayInput
 	// The TCP ports that the job listens on.
 	Ports pulumi.IntArrayInput
 	// A value that the program reads from the file "secret" in $CREDENTIALS_DIRECTORY.
@@ -318,6 +324,11 @@ func (o JobOutput) Machines() ShownMapOutput {
 // The name of the job, which must be unique within the cluster. Changing it replaces the job: the old job is removed first, and its data is kept unless deleteData was already set.
 func (o JobOutput) Name() pulumi.StringOutput {
 	return o.ApplyT(func(v *Job) pulumi.StringOutput { return v.Name }).(pulumi.StringOutput)
+}
+
+// The only IP addresses, CIDR blocks and host names that the job may exchange packets with, in addition to localhost. If omitted, the job has no packet filter.
+func (o JobOutput) Peers() pulumi.StringArrayOutput {
+	return o.ApplyT(func(v *Job) pulumi.StringArrayOutput { return v.Peers }).(pulumi.StringArrayOutput)
 }
 
 // The TCP ports that the job listens on.

@@ -20,6 +20,8 @@ type Monitoring struct {
 	Alertmanager pulumi.StringPtrOutput `pulumi:"alertmanager"`
 	// Overrides by alert name: how long the condition must hold before the alert fires, or off to disable the alert.
 	Alerts pulumi.StringMapOutput `pulumi:"alerts"`
+	// Further IP addresses and CIDR blocks that may connect. Setting it enables the packet filter in any cluster.
+	Allow pulumi.StringArrayOutput `pulumi:"allow"`
 	// The arguments from before an unfinished change, which some machines may still reflect.
 	Before pulumi.MapArrayOutput `pulumi:"before"`
 	// The name of the cluster that owns the machines.
@@ -46,6 +48,8 @@ type Monitoring struct {
 	Retention pulumi.StringPtrOutput `pulumi:"retention"`
 	// A second machine that runs an identical Prometheus server, so that alerts survive the loss of either machine.
 	SecondHome pulumi.StringPtrOutput `pulumi:"secondHome"`
+	// Whether the cluster is secured. If true, Prometheus and the machines' exporters accept only the nodes and the addresses in allow.
+	Secured pulumi.BoolPtrOutput `pulumi:"secured"`
 	// Additional endpoints that Prometheus scrapes.
 	Targets ScrapeTargetArrayOutput `pulumi:"targets"`
 	// The reason that the last change did not finish. The next update resumes it.
@@ -115,6 +119,8 @@ type monitoringArgs struct {
 	Alertmanager *string `pulumi:"alertmanager"`
 	// Overrides by alert name: how long the condition must hold before the alert fires, or off to disable the alert.
 	Alerts map[string]string `pulumi:"alerts"`
+	// Further IP addresses and CIDR blocks that may connect. Setting it enables the packet filter in any cluster.
+	Allow []string `pulumi:"allow"`
 	// The name of the cluster that owns the machines.
 	Cluster string `pulumi:"cluster"`
 	// Whether deleting the resource also deletes the stored metrics.
@@ -135,6 +141,8 @@ type monitoringArgs struct {
 	Retention *string `pulumi:"retention"`
 	// A second machine that runs an identical Prometheus server, so that alerts survive the loss of either machine.
 	SecondHome *string `pulumi:"secondHome"`
+	// Whether the cluster is secured. If true, Prometheus and the machines' exporters accept only the nodes and the addresses in allow.
+	Secured *bool `pulumi:"secured"`
 	// Additional endpoints that Prometheus scrapes.
 	Targets []ScrapeTarget `pulumi:"targets"`
 	// Whether to install the alert Watchdog, which always fires, for a dead man's switch.
@@ -147,6 +155,8 @@ type MonitoringArgs struct {
 	Alertmanager pulumi.StringPtrInput
 	// Overrides by alert name: how long the condition must hold before the alert fires, or off to disable the alert.
 	Alerts pulumi.StringMapInput
+	// Further IP addresses and CIDR blocks that may connect. Setting it enables the packet filter in any cluster.
+	Allow pulumi.StringArrayInput
 	// The name of the cluster that owns the machines.
 	Cluster pulumi.StringInput
 	// Whether deleting the resource also deletes the stored metrics.
@@ -167,6 +177,8 @@ type MonitoringArgs struct {
 	Retention pulumi.StringPtrInput
 	// A second machine that runs an identical Prometheus server, so that alerts survive the loss of either machine.
 	SecondHome pulumi.StringPtrInput
+	// Whether the cluster is secured. If true, Prometheus and the machines' exporters accept only the nodes and the addresses in allow.
+	Secured pulumi.BoolPtrInput
 	// Additional endpoints that Prometheus scrapes.
 	Targets ScrapeTargetArrayInput
 	// Whether to install the alert Watchdog, which always fires, for a dead man's switch.
@@ -218,6 +230,11 @@ func (o MonitoringOutput) Alertmanager() pulumi.StringPtrOutput {
 // Overrides by alert name: how long the condition must hold before the alert fires, or off to disable the alert.
 func (o MonitoringOutput) Alerts() pulumi.StringMapOutput {
 	return o.ApplyT(func(v *Monitoring) pulumi.StringMapOutput { return v.Alerts }).(pulumi.StringMapOutput)
+}
+
+// Further IP addresses and CIDR blocks that may connect. Setting it enables the packet filter in any cluster.
+func (o MonitoringOutput) Allow() pulumi.StringArrayOutput {
+	return o.ApplyT(func(v *Monitoring) pulumi.StringArrayOutput { return v.Allow }).(pulumi.StringArrayOutput)
 }
 
 // The arguments from before an unfinished change, which some machines may still reflect.
@@ -283,6 +300,11 @@ func (o MonitoringOutput) Retention() pulumi.StringPtrOutput {
 // A second machine that runs an identical Prometheus server, so that alerts survive the loss of either machine.
 func (o MonitoringOutput) SecondHome() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Monitoring) pulumi.StringPtrOutput { return v.SecondHome }).(pulumi.StringPtrOutput)
+}
+
+// Whether the cluster is secured. If true, Prometheus and the machines' exporters accept only the nodes and the addresses in allow.
+func (o MonitoringOutput) Secured() pulumi.BoolPtrOutput {
+	return o.ApplyT(func(v *Monitoring) pulumi.BoolPtrOutput { return v.Secured }).(pulumi.BoolPtrOutput)
 }
 
 // Additional endpoints that Prometheus scrapes.

@@ -4017,6 +4017,8 @@ type ClusterMonitoring struct {
 	Alertmanager *string `pulumi:"alertmanager"`
 	// Overrides individual alerts by name. Each value is either how long the condition must hold before the alert fires, such as `10m`, or `off`.
 	Alerts map[string]string `pulumi:"alerts"`
+	// Lists the IP addresses and CIDR blocks that may connect to Prometheus and the exporters, in addition to the machines. A secured cluster accepts no others, and requires this key with `prometheus: none`. Without it, an unauthenticated cluster accepts all.
+	Allow []string `pulumi:"allow"`
 	// Selects the interfaces on which Prometheus and the metrics endpoints listen: `address` for each machine's address, or `0.0.0.0` or `::` for all interfaces. They have no authentication. Defaults to the value of `kafka.bind`.
 	Bind *string `pulumi:"bind"`
 	// The scrape interval. Defaults to `30s`.
@@ -4048,6 +4050,8 @@ type ClusterMonitoringArgs struct {
 	Alertmanager pulumi.StringPtrInput `pulumi:"alertmanager"`
 	// Overrides individual alerts by name. Each value is either how long the condition must hold before the alert fires, such as `10m`, or `off`.
 	Alerts pulumi.StringMapInput `pulumi:"alerts"`
+	// Lists the IP addresses and CIDR blocks that may connect to Prometheus and the exporters, in addition to the machines. A secured cluster accepts no others, and requires this key with `prometheus: none`. Without it, an unauthenticated cluster accepts all.
+	Allow pulumi.StringArrayInput `pulumi:"allow"`
 	// Selects the interfaces on which Prometheus and the metrics endpoints listen: `address` for each machine's address, or `0.0.0.0` or `::` for all interfaces. They have no authentication. Defaults to the value of `kafka.bind`.
 	Bind pulumi.StringPtrInput `pulumi:"bind"`
 	// The scrape interval. Defaults to `30s`.
@@ -4150,6 +4154,11 @@ func (o ClusterMonitoringOutput) Alerts() pulumi.StringMapOutput {
 	return o.ApplyT(func(v ClusterMonitoring) map[string]string { return v.Alerts }).(pulumi.StringMapOutput)
 }
 
+// Lists the IP addresses and CIDR blocks that may connect to Prometheus and the exporters, in addition to the machines. A secured cluster accepts no others, and requires this key with `prometheus: none`. Without it, an unauthenticated cluster accepts all.
+func (o ClusterMonitoringOutput) Allow() pulumi.StringArrayOutput {
+	return o.ApplyT(func(v ClusterMonitoring) []string { return v.Allow }).(pulumi.StringArrayOutput)
+}
+
 // Selects the interfaces on which Prometheus and the metrics endpoints listen: `address` for each machine's address, or `0.0.0.0` or `::` for all interfaces. They have no authentication. Defaults to the value of `kafka.bind`.
 func (o ClusterMonitoringOutput) Bind() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterMonitoring) *string { return v.Bind }).(pulumi.StringPtrOutput)
@@ -4222,6 +4231,16 @@ func (o ClusterMonitoringPtrOutput) Alerts() pulumi.StringMapOutput {
 		}
 		return v.Alerts
 	}).(pulumi.StringMapOutput)
+}
+
+// Lists the IP addresses and CIDR blocks that may connect to Prometheus and the exporters, in addition to the machines. A secured cluster accepts no others, and requires this key with `prometheus: none`. Without it, an unauthenticated cluster accepts all.
+func (o ClusterMonitoringPtrOutput) Allow() pulumi.StringArrayOutput {
+	return o.ApplyT(func(v *ClusterMonitoring) []string {
+		if v == nil {
+			return nil
+		}
+		return v.Allow
+	}).(pulumi.StringArrayOutput)
 }
 
 // Selects the interfaces on which Prometheus and the metrics endpoints listen: `address` for each machine's address, or `0.0.0.0` or `::` for all interfaces. They have no authentication. Defaults to the value of `kafka.bind`.
@@ -6669,7 +6688,7 @@ func (o ClusterUserMapOutput) MapIndex(k pulumi.StringInput) ClusterUserOutput {
 
 // ZooKeeper configures the ZooKeeper ensemble.
 type ClusterZooKeeper struct {
-	// Lets each member take over from a manually started server that uses the same `dataDir`. The existing server is stopped and its data is reused. It has no effect if there is no such server.
+	// Lets each member take over from a manually started server that uses the same `dataDir`. The existing server is stopped and its data is reused. With this key or `plain`, the client port is open on all interfaces, and otherwise only on the machine's address.
 	Adopt *bool `pulumi:"adopt"`
 	// The port that clients connect to. Defaults to `2181`.
 	ClientPort *int `pulumi:"clientPort"`
@@ -6714,7 +6733,7 @@ type ClusterZooKeeperInput interface {
 
 // ZooKeeper configures the ZooKeeper ensemble.
 type ClusterZooKeeperArgs struct {
-	// Lets each member take over from a manually started server that uses the same `dataDir`. The existing server is stopped and its data is reused. It has no effect if there is no such server.
+	// Lets each member take over from a manually started server that uses the same `dataDir`. The existing server is stopped and its data is reused. With this key or `plain`, the client port is open on all interfaces, and otherwise only on the machine's address.
 	Adopt pulumi.BoolPtrInput `pulumi:"adopt"`
 	// The port that clients connect to. Defaults to `2181`.
 	ClientPort pulumi.IntPtrInput `pulumi:"clientPort"`
@@ -6824,7 +6843,7 @@ func (o ClusterZooKeeperOutput) ToClusterZooKeeperPtrOutputWithContext(ctx conte
 	}).(ClusterZooKeeperPtrOutput)
 }
 
-// Lets each member take over from a manually started server that uses the same `dataDir`. The existing server is stopped and its data is reused. It has no effect if there is no such server.
+// Lets each member take over from a manually started server that uses the same `dataDir`. The existing server is stopped and its data is reused. With this key or `plain`, the client port is open on all interfaces, and otherwise only on the machine's address.
 func (o ClusterZooKeeperOutput) Adopt() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v ClusterZooKeeper) *bool { return v.Adopt }).(pulumi.BoolPtrOutput)
 }
@@ -6923,7 +6942,7 @@ func (o ClusterZooKeeperPtrOutput) Elem() ClusterZooKeeperOutput {
 	}).(ClusterZooKeeperOutput)
 }
 
-// Lets each member take over from a manually started server that uses the same `dataDir`. The existing server is stopped and its data is reused. It has no effect if there is no such server.
+// Lets each member take over from a manually started server that uses the same `dataDir`. The existing server is stopped and its data is reused. With this key or `plain`, the client port is open on all interfaces, and otherwise only on the machine's address.
 func (o ClusterZooKeeperPtrOutput) Adopt() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *ClusterZooKeeper) *bool {
 		if v == nil {

@@ -9,7 +9,6 @@ import (
 	"weir/provision/machine"
 	"weir/provision/machine/jvm"
 	"weir/provision/machine/layout"
-	"weir/provision/machine/systemd"
 	"weir/testenv/golden"
 )
 
@@ -102,14 +101,27 @@ func TestStates_AddingMachineRestartsNothing(t *testing.T) {
 	}
 }
 
-func TestStates_HostnamesDisableIPFilter(t *testing.T) {
-	s := three()
-	if !s.Closed() || !strings.Contains(statesOf(t, s)["m1"].Files[4].Content, systemd.PeersKey) {
-		t.Error("machines with IP addresses take connections from everywhere")
-	}
-	s.Clients[1] = "m2.example.org"
-	if s.Closed() || strings.Contains(statesOf(t, s)["m1"].Files[4].Content, systemd.PeersKey) {
-		t.Error("the kernel would be asked to compare a name")
+func TestStates_AlwaysFilterPackets(t *testing.T) {
+	for name, c := range map[string]struct {
+		clients  []string
+		allowed  string
+		resolves bool
+	}{
+		"no clients":  {nil, "", false},
+		"a network":   {[]string{"10.0.0.0/8"}, "10.0.0.0/8 ", false},
+		"a host name": {[]string{"m4.example.org"}, "", true},
+	} {
+		s := three()
+		s.Clients = c.clients
+		state := statesOf(t, s)["m1"]
+		want := "IPAddressDeny=any\nIPAddressAllow=localhost " + c.allowed + "192.168.1.1 192.168.1.2 192.168.1.3\n"
+		if got := state.Files[4].Content; !strings.Contains(got, want) {
+			t.Errorf("%s: got\n%s\nwant %q", name, got, want)
+		}
+		last := state.Files[len(state.Files)-1]
+		if strings.Contains(last.Content, "watch system-weir_hdfs.slice m4.example.org") != c.resolves {
+			t.Errorf("%s: got the file %s, want a resolver: %t", name, last.Path, c.resolves)
+		}
 	}
 }
 

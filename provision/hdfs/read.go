@@ -22,7 +22,7 @@ type Installed struct {
 	// A heap size is empty if the machine does not run that server.
 	NameNodeHeap, DataNodeHeap string
 	DataDirs                   []string
-	// Clients lists the addresses that are allowed to connect, in order. It is empty if access is unrestricted.
+	// Clients lists the IP addresses that are allowed to connect, in order. It omits host names.
 	Clients []string
 }
 

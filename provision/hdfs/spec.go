@@ -58,7 +58,7 @@ type Spec struct {
 	Replication int
 	// DataNodeHeap is the heap size of each DataNode. The default is "128m".
 	DataNodeHeap string
-	// Clients lists the addresses that may connect.
+	// Clients lists the IP addresses, CIDR blocks and host names that may connect, in addition to the servers.
 	Clients []string
 
 	// Service configures the server processes. Its Heap is the NameNode's, and defaults to "256m". In each of
@@ -142,6 +142,12 @@ func Validate(s Spec) problem.List {
 	}
 	if s.Replication < 1 || s.Replication > max(1, len(s.DataNodes)) {
 		p.Add("replication", "must be between 1 and the number of DataNodes (%[2]d), got %[1]d", s.Replication, len(s.DataNodes))
+	}
+	for i, client := range s.Clients {
+		if !systemd.ValidPeer(client) {
+			p.Add(fmt.Sprintf("clients[%d]", i),
+				"invalid address %q: expected an IP address, a CIDR block or a host name", client)
+		}
 	}
 	systemd.CheckHeap("dataNodeHeap", s.DataNodeHeap, &p)
 	s.Service.Validate(func(string) string { return "remove it, because custom Hadoop settings are not supported" }, &p)

@@ -2,7 +2,6 @@ package hdfs
 
 import (
 	"fmt"
-	"net/netip"
 	"slices"
 
 	"weir/provision/machine"
@@ -74,6 +73,7 @@ func (s Spec) state(on jvm.Node) machine.State {
 		servers = append(servers, jvm.Server{Service: s.unit(v), Unit: v.unit, Heap: v.heap, Ports: v.ports})
 	}
 	on.Serve(&state, servers, systemd.PeersKey)
+	s.filter().AddResolver(&state)
 	return state
 }
 
@@ -83,8 +83,8 @@ func (s Spec) unit(v service) systemd.Service {
 	unit := s.Unit("hdfs", v.command, "")
 	unit.Description = fmt.Sprintf("HDFS %s of cluster %s", v.title, s.Cluster)
 	unit.Environment = []systemd.Variable{{Name: "HADOOP_OPTS", Value: s.java(v.heap)}}
-	unit.Always, unit.Peers = true, s.peers()
-	return unit
+	unit.Always = true
+	return s.filter().Restrict(unit)
 }
 
 // java returns the JVM options for a server that shares its machine with a broker.
@@ -92,19 +92,12 @@ func (s Spec) java(heap string) string {
 	return "-Xmx" + systemd.JVMHeap(heap) + " -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+ExitOnOutOfMemoryError -XX:-UsePerfData -Djava.io.tmpdir=" + s.Layout.TempDir
 }
 
-// peers returns the addresses for systemd's IP filter, or nil if the filter cannot be used.
-func (s Spec) peers() []string {
-	if !s.Closed() {
-		return nil
+// filter returns the servers' packet filter. The clients come first, because a recovery reads the order of the
+// machines from it.
+func (s Spec) filter() systemd.Filter {
+	peers := slices.Clone(s.Clients)
+	for _, server := range s.servers() {
+		peers = append(peers, server.Address)
 	}
-	return s.Clients
-}
-
-// Closed reports whether systemd accepts packets only from [Spec.Clients]. That requires all clients to be
-// IP addresses rather than hostnames.
-func (s Spec) Closed() bool {
-	return len(s.Clients) > 0 && !slices.ContainsFunc(s.Clients, func(a string) bool {
-		_, err := netip.ParseAddr(a)
-		return err != nil
-	})
+	return systemd.Filter{Component: Component, Peers: peers}
 }

@@ -47,6 +47,9 @@ type Spec struct {
 	After []string
 	// Ports are the ports that the job listens on.
 	Ports []int
+	// Peers lists the only IP addresses, CIDR blocks and host names that the job may exchange packets with, in
+	// addition to localhost. An empty list allows all.
+	Peers []string
 	// Files are the job's configuration files. A change to any of them restarts the job.
 	Files []machine.File
 	// Reads and Writes are paths that the job needs in addition to Release and StateDir.
@@ -146,6 +149,12 @@ func Validate(s Spec) problem.List {
 			p.Add(fmt.Sprintf("environment[%d]", i), "invalid environment variable %q=%q: the name must consist of letters, digits and underscores, and the value must be UTF-8 without NUL bytes", v.Name, v.Value)
 		}
 	}
+	for i, peer := range s.Peers {
+		if !systemd.ValidPeer(peer) {
+			p.Add(fmt.Sprintf("peers[%d]", i),
+				"invalid address %q: expected an IP address, a CIDR block or a host name", peer)
+		}
+	}
 	if !userPattern.MatchString(s.User) {
 		p.Add("user", "invalid user name %q: must consist of at most 32 lowercase letters, digits, underscores and hyphens", s.User)
 	}
@@ -182,7 +191,8 @@ func State(s Spec) (machine.State, error) {
 		return machine.State{}, err
 	}
 	s = s.WithDefaults()
-	unit := s.service().File(s.Unit())
+	filter := systemd.Filter{Component: "job-" + s.Name, Peers: s.Peers}
+	unit := filter.Restrict(s.service()).File(s.Unit())
 	var directories []machine.Directory
 	for _, dir := range append([]string{s.StateDir}, s.DataDirs...) {
 		directories = append(directories, machine.Directory{Path: dir, Owner: s.User, Group: s.User, Mode: 0o750, Data: true})
@@ -195,9 +205,9 @@ func State(s Spec) (machine.State, error) {
 	for _, f := range s.Files {
 		watches = append(watches, f.Path)
 	}
-	return machine.State{
+	state := machine.State{
 		Cluster:     s.Cluster,
-		Component:   "job-" + s.Name,
+		Component:   filter.Component,
 		Machine:     s.Machine,
 		Users:       []machine.User{{Name: s.User, Home: "/var/lib/weir/jobs"}},
 		Directories: directories,
@@ -214,7 +224,9 @@ func State(s Spec) (machine.State, error) {
 			Programs:  []string{s.Release.Root},
 			OpenFiles: openFiles,
 		},
-	}, nil
+	}
+	filter.AddResolver(&state)
+	return state, nil
 }
 
 func (s Spec) service() systemd.Service {

@@ -54,6 +54,11 @@ type Spec struct {
 	SecondHome string
 	// Elsewhere is true if an external Prometheus scrapes the exporters.
 	Elsewhere bool
+	// Secured is true if Kafka's clients must authenticate. Prometheus and the exporters then accept only Machines
+	// and Allow.
+	Secured bool
+	// Allow lists further IP addresses and CIDR blocks that may connect. It also enables that filter without Secured.
+	Allow []string
 	// Retention is how long Prometheus keeps metrics. The default is DefaultRetention.
 	Retention string
 	// Interval is the scrape interval. The default is DefaultInterval.
@@ -121,10 +126,11 @@ func (s Spec) States() map[string]machine.State {
 			Directories: []machine.Directory{{Path: home, Owner: user, Group: user, Mode: 0o750, Data: true}},
 			Requires:    machine.Requirements{Listen: []string{m.Listen}},
 		}
-		add(&state, nodeExporter(), MachineUnit, MachinePort, s.exporter(m), nil)
+		add(&state, nodeExporter(), MachineUnit, MachinePort, s.filter(m).Restrict(s.exporter(m)), nil)
 		if s.isHome(m) {
 			s.addServer(&state, m)
 		}
+		s.filter(m).AddResolver(&state)
 		states[m.Name] = state
 	}
 	return states
@@ -193,9 +199,12 @@ func (s Spec) addServer(state *machine.State, m Machine) {
 		state.Requires.Scrapes = append(state.Requires.Scrapes, t.Address)
 	}
 	state.Files = append(state.Files, configFile("consoles/"+consoleName, s.Console()))
-	add(state, prometheus(), ServerUnit, ServerPort, service("Prometheus of cluster "+s.Cluster, prometheus().Provides,
-		"--config.file="+configDir+"/prometheus.yml", "--storage.tsdb.path="+home+"/prometheus", retentionFlag+cmp.Or(s.Retention, DefaultRetention),
-		fmt.Sprintf("--query.lookback-delta=%.0fs", s.lookback().Seconds()), "--web.console.templates="+configDir+"/consoles", listenFlag+address.WithPort(m.Listen, ServerPort)),
+	unit := service("Prometheus of cluster "+s.Cluster, prometheus().Provides,
+		"--config.file="+configDir+"/prometheus.yml", "--storage.tsdb.path="+home+"/prometheus",
+		retentionFlag+cmp.Or(s.Retention, DefaultRetention),
+		fmt.Sprintf("--query.lookback-delta=%.0fs", s.lookback().Seconds()),
+		"--web.console.templates="+configDir+"/consoles", listenFlag+address.WithPort(m.Listen, ServerPort))
+	add(state, prometheus(), ServerUnit, ServerPort, s.filter(m).Restrict(unit),
 		[]machine.File{alerts, configFile("prometheus.yml", s.Config())})
 }
 
@@ -219,6 +228,7 @@ func Validate(s Spec) (p problem.List) {
 	if s.Interval != 0 && (s.Interval < time.Second || s.Interval > 2*time.Minute) {
 		p.Add("interval", "must be between 1s and 2m, got %s; Prometheus treats samples older than 5m as stale", s.Interval)
 	}
+	validateAllow(s.Allow, &p)
 	for _, one := range s.alertmanagers() {
 		if !address.ValidWithPort(one) {
 			p.Add("alertmanager", `invalid address %q: expected HOST:PORT, such as "10.0.0.9:9093"`, one)

@@ -48,7 +48,7 @@ const externalConfig = `config:
       heap: 320m
       jvmOptions: "` + quickJVM + ` -XX:SharedArchiveFile=/var/cache/weir/kafka-4.4.0.jsa"
       config: {log.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 3, transaction.state.log.num.partitions: 3}
-    monitoring: {prometheus: none, interval: 5s}
+    monitoring: {prometheus: none, allow: [172.30.182.1], interval: 5s}
     topics:
       - {name: orders, partitions: 3}
     users:

@@ -46,7 +46,7 @@ const (
 // Three nodes share this host, and the dashboard has only minutes of data.
 var forOneHost = strings.NewReplacer(
 	"    kafka:\n", "    kafka:\n      heap: 384m\n      jvmOptions: -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:SharedArchiveFile="+testenv.SharedDir+"/kafka-4.4.0.jsa\n",
-	"monitoring: {", "monitoring: {interval: 10s, ",
+	"monitoring: {", "monitoring: {interval: 10s, allow: ["+subnet+"], ",
 )
 
 // planDetails matches the lines that the README omits, such as the steps for db-2 and db-3, which repeat the steps for db-1.

@@ -284,7 +284,8 @@ type ZooKeeper struct {
 	// stack file are rejected.
 	Config Settings `yaml:"config"`
 	// Adopt lets each member take over from a manually started server that uses the same `dataDir`. The
-	// existing server is stopped and its data is reused. It has no effect if there is no such server.
+	// existing server is stopped and its data is reused. With this key or `plain`, the client port is open on all
+	// interfaces, and otherwise only on the machine's address.
 	Adopt bool `yaml:"adopt"`
 }
 
@@ -511,6 +512,10 @@ type Monitoring struct {
 	// Bind selects the interfaces on which Prometheus and the metrics endpoints listen: `address` for each machine's
 	// address, or `0.0.0.0` or `::` for all interfaces. They have no authentication. Defaults to the value of `kafka.bind`.
 	Bind string `yaml:"bind" json:",omitempty"`
+	// Allow lists the IP addresses and CIDR blocks that may connect to Prometheus and the exporters, in addition to
+	// the machines. A secured cluster accepts no others, and requires this key with `prometheus: none`. Without it,
+	// an unauthenticated cluster accepts all.
+	Allow []string `yaml:"allow" json:",omitempty"`
 	// Retention is the time for which metrics are kept, in hours, days or weeks. Defaults to `15d`.
 	Retention string `yaml:"retention" number:"text"`
 	// Interval is the scrape interval. Defaults to `30s`.

@@ -51,10 +51,10 @@ type Service struct {
 	// Credentials are secret files. The program finds them by name in $CREDENTIALS_DIRECTORY, which other
 	// services cannot read.
 	Credentials []Credential
-	// Peers are the IP addresses that the program may communicate with, in addition to localhost. The kernel
-	// drops all other packets. An empty list allows all addresses. The filter has no effect in some containers
-	// and on kernels without BPF.
+	// Peers are the IP addresses and CIDR blocks in the program's [Filter].
 	Peers []string
+	// resolvedSlice is the slice that holds the addresses of the filter's host names, if it has any.
+	resolvedSlice string
 	// JVM is true if the program is a JVM, which exits with code 143 on SIGTERM and needs writable executable
 	// memory for its JIT compiler.
 	JVM bool
@@ -126,7 +126,10 @@ func (s Service) String() string {
 	}
 	b.set("LimitNOFILE", fmt.Sprint(s.OpenFiles))
 	b.set("UMask", "0027")
-	if len(s.Peers) > 0 {
+	if s.resolvedSlice != "" {
+		b.set("Slice", s.resolvedSlice)
+	}
+	if len(s.Peers) > 0 || s.resolvedSlice != "" {
 		b.set("IPAddressDeny", "any")
 		b.words(PeersKey, append([]string{"localhost"}, s.Peers...))
 	}

@@ -34,10 +34,5 @@ func (Component) ValidateSpec(c *validate.Checker) {
 	c.AddSpecProblems(validate.Section{Key: "hdfs", Servers: servers, ListsDataDirs: true}, hdfs.Validate(spec))
 }
 
-// Warn warns if HDFS accepts connections from any host.
-func (Component) Warn(c config.Config, w *component.Warnings) {
-	if !Spec(c).Closed() {
-		w.Network.Add("hdfs", "accepts connections from any host because some machines have DNS names instead of IP addresses, so anyone who can reach "+
-			"its ports can read and delete all files; use IP addresses, or restrict the ports with a firewall (docs/spark.md)")
-	}
-}
+// Warn does nothing, because the component has no warnings.
+func (Component) Warn(config.Config, *component.Warnings) {}

@@ -61,7 +61,8 @@ func (comp Component) declareServer(d *declare.Declaration) error {
 		return nil
 	}
 	for _, e := range exporters(d.Config) {
-		if err := jobs.DeclareNative(d, jobs.ImpliedJob{Job: e.Job, Ports: []int{e.port}}, comp.exporterFlags(d.Config, e), append(slices.Clip(d.Entities), d.Brokers)...); err != nil {
+		depends := append(slices.Clip(d.Entities), d.Brokers)
+		if err := jobs.DeclareNative(d, e.implied(d.Config), comp.exporterFlags(d.Config, e), depends...); err != nil {
 			return err
 		}
 	}

@@ -37,7 +37,7 @@ func (comp Component) probes(c config.Config, from ...string) (all []component.P
 // ImpliedJobs returns the exporters.
 func (Component) ImpliedJobs(c config.Config) (all []jobs.ImpliedJob) {
 	for _, e := range exporters(c) {
-		all = append(all, jobs.ImpliedJob{Job: e.Job, Ports: []int{e.port}, Permissions: exporterPermissions(c)})
+		all = append(all, e.implied(c))
 	}
 	return all
 }
@@ -52,6 +52,13 @@ type exporter struct {
 }
 
 func (e exporter) unit() string { return job.Spec{Name: e.Name}.Unit() }
+
+func (e exporter) implied(c config.Config) jobs.ImpliedJob {
+	return jobs.ImpliedJob{
+		Job: e.Job, Ports: []int{e.port}, Permissions: exporterPermissions(c),
+		Extra: job.Spec{Peers: baseSpec(c).ExporterPeers()},
+	}
+}
 
 // exporters returns the exporter of each monitoring machine. They are named by position instead of by machine, so that
 // replacing a machine updates a resource. Deleting the resource would fail if the machine is lost.

@@ -15,6 +15,7 @@ func (Component) Keys() []config.Key {
 		{Name: "Monitoring.bind", How: config.Live, Risks: config.Access,
 			Note: "the metrics ports of brokers and controllers move at their next restart; run `ops roll` to " +
 				"restart them now"},
+		{Name: "Monitoring.allow", How: config.Live, Risks: config.Access},
 		{Name: "Monitoring.retention", How: config.Live, Risks: config.Data},
 		{Name: "Monitoring.interval", How: config.Live, Risks: config.Harmless},
 		{Name: "Monitoring.alertmanager", How: config.Live, Risks: config.Access},

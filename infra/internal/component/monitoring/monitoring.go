@@ -60,6 +60,16 @@ func (Component) Warn(c config.Config, w *component.Warnings) {
 			"add bind: %s to this section, or bind: %q to keep them open (docs/monitoring.md#exporters)", config.BindAddress, c.Kafka.Bind)
 	}
 	warnOfSingleServer(c, w)
+	if needsAllow(c) {
+		w.Unsafe.Add("monitoring.allow", "is required with prometheus: none, because a secured cluster's exporters "+
+			"accept only listed addresses; add allow: [ADDRESS] with the IP address of your Prometheus server "+
+			"(docs/monitoring.md#restrict-access)")
+	}
+}
+
+// needsAllow reports whether the packet filter would block an external Prometheus.
+func needsAllow(c config.Config) bool {
+	return secured(c) && c.Monitoring.Prometheus == noPrometheus && len(c.Monitoring.Allow) == 0
 }
 
 // warnOfSingleServer warns if notifications depend on one machine, unless the user has chosen that in monitoring.machines. A stack

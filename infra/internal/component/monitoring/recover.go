@@ -42,7 +42,11 @@ func (comp Component) Recover(r *survey.Survey) {
 	}
 	found.Machines = recoverPair(r, pair)
 	found.Bind = recoverBind(monitoring.ReadListen(r.Remains[names[0]].Texts), r.Found.Config.Kafka)
+	found.Allow = monitoring.ReadAllow(r.Remains[names[0]].Texts)
 	r.Found.Config.Monitoring = found
+	if needsAllow(r.Found.Config) {
+		r.Note("`ops up` requires the IP address of your Prometheus server in monitoring.allow")
+	}
 }
 
 // recoverBind returns the value of monitoring.bind that results in the listen address, or "" if the default does.

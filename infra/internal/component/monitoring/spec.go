@@ -16,6 +16,16 @@ import (
 // exportsKafkaMetrics reports whether the brokers and controllers export metrics.
 func exportsKafkaMetrics(c config.Config) bool { return c.Monitoring != nil && c.Kafka != nil }
 
+// secured reports whether the config restricts who can list the topics and groups in Kafka. With custom listeners,
+// one that is not in plaintext is enough.
+func secured(c config.Config) bool {
+	if c.Kafka == nil {
+		return false
+	}
+	protected := func(l config.Listener) bool { return l.Protocol != kafka.Plaintext }
+	return c.Kafka.Security != nil || slices.ContainsFunc(c.Kafka.Listeners, protected)
+}
+
 // homeMachines returns the machines that run the exporter and Prometheus, or that hold the configuration files
 // for an external server. There are at most maxHomes, even if the config is invalid.
 func homeMachines(c config.Config) []string {
@@ -33,10 +43,11 @@ func homeMachines(c config.Config) []string {
 // maxHomes is the maximum length of monitoring.machines.
 const maxHomes = 2
 
-// Spec returns the monitoring spec. c.Monitoring must not be nil.
-func (comp Component) Spec(c config.Config) monitoring.Spec {
+// baseSpec returns the monitoring spec without the parts and targets of other components.
+func baseSpec(c config.Config) monitoring.Spec {
 	m := c.Monitoring
 	s := monitoring.Spec{Cluster: c.Name, Elsewhere: m.Prometheus == noPrometheus}
+	s.Secured = secured(c) && !needsAllow(c) // a repair, which needs no allow, must not stop the scrapes
 	carry.Copy(&s, m)
 	homes := homeMachines(c)
 	if len(homes) > 0 {
@@ -56,10 +67,16 @@ func (comp Component) Spec(c config.Config) monitoring.Spec {
 		}
 		s.Machines = append(s.Machines, watched)
 	}
+	return s
+}
+
+// Spec returns the monitoring spec. c.Monitoring must not be nil.
+func (comp Component) Spec(c config.Config) monitoring.Spec {
+	s := baseSpec(c)
 	if c.Kafka == nil {
 		return s
 	}
-	for _, probe := range comp.probes(c, homes...) {
+	for _, probe := range comp.probes(c, homeMachines(c)...) {
 		s.Parts = append(s.Parts, probe.Component)
 	}
 	if len(certificateUsers(c)) > 0 {
