@@ -11,7 +11,7 @@ import (
 	"weir/provision/kafka"
 )
 
-// An earlier release creates a cluster and is killed in the middle of a procedure, which the current programs then finish.
+// An earlier release creates a cluster and is killed in the middle of a procedure, which this version finishes.
 func TestReleased_InterruptedProceduresResume_Soak(t *testing.T) {
 	const combined roleLayout = "vvv"
 	released := programsAt(t, "ed8e3c83")

@@ -39,8 +39,8 @@ func Read(path string) ([]byte, error) {
 	return text, nil
 }
 
-// Unmarshal is like [yaml.Unmarshal], but returns a *problem.Error if the document cannot be expanded within a [Budget].
-// The functions of this package that follow aliases require such a document.
+// Unmarshal is like [yaml.Unmarshal], but returns a *problem.Error if the document cannot be expanded within a
+// [Budget]. The functions of this package that follow aliases require such a document.
 func Unmarshal(text []byte, into any) error {
 	var doc yaml.Node
 	if err := yaml.Unmarshal(text, &doc); err != nil || doc.Kind == 0 {

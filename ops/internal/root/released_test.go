@@ -27,11 +27,12 @@ func TestReleasedCommands_KeepTheirFlags(t *testing.T) {
 		}
 		path, flag, hasFlag := strings.Cut(line, " --")
 		c, _, err := root.Find(strings.Fields(path)[1:])
-		if err != nil || c.CommandPath() != path || !c.Runnable() && !c.HasSubCommands() {
+		if err != nil || c.CommandPath() != path || (!c.Runnable() && !c.HasSubCommands()) {
 			t.Errorf("%s is no longer a command: %v", path, err)
 			continue
 		}
-		if name, _, _ := strings.Cut(flag, " "); hasFlag {
+		if hasFlag {
+			name, _, _ := strings.Cut(flag, " ")
 			if got := describeFlag(name, c.Flag(name)); got != flag {
 				t.Errorf("%s: got --%s, want --%s", path, got, flag)
 			}

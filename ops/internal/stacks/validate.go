@@ -64,7 +64,8 @@ func (a commands) validate(ctx context.Context, against string, compare bool) (v
 	if err != nil {
 		return validate.Document{Stack: a.Stack}, err
 	}
-	d, err := app.Interruptible(ctx, func() (validate.Document, error) { return validate.Run(ctx, p, a.Stack, against) })
+	run := func() (validate.Document, error) { return validate.Run(ctx, p, a.Stack, against) }
+	d, err := app.Interruptible(ctx, run)
 	d.Stack = a.Stack
 	return d, err
 }
