@@ -8,7 +8,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"weir/provision/kafka"
+	"weir/provision/kafka/access"
+	"weir/provision/kafka/client/adminapi"
 	"weir/provision/remote"
 	"weir/provision/remote/parallel"
 	"weir/provision/remote/reply"
@@ -100,6 +104,9 @@ func (a *Admin) controllerClock(ctx context.Context) (Clock, error) {
 	ctx, cancel := timeout.Limit(ctx, clockTimeout)
 	defer cancel()
 	c, errs := parallel.First(a.bootstrap, func(address string) (Clock, error) {
+		if a.restricted && !a.mayDescribeCluster(ctx, address) {
+			return Clock{}, ErrUnknownTime
+		}
 		sent := time.Now()
 		q, err := a.access.DescribeQuorum(ctx, address)
 		if err != nil {
@@ -115,4 +122,11 @@ func (a *Admin) controllerClock(ctx context.Context) (Clock, error) {
 		return Clock{}, ErrUnknownTime
 	}
 	return c, nil
+}
+
+// mayDescribeCluster avoids a denied request, which the broker would log and ops doctor would report.
+func (a *Admin) mayDescribeCluster(ctx context.Context, address string) bool {
+	request := &kmsg.DescribeClusterRequest{IncludeClusterAuthorizedOperations: true}
+	response, err := adminapi.Call[*kmsg.DescribeClusterResponse](ctx, a.access, address, request)
+	return err == nil && response.ClusterAuthorizedOperations&(1<<access.OperationCode(access.Describe)) != 0
 }
