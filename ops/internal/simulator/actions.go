@@ -49,7 +49,7 @@ var clusters = map[string]stackFile{
 }
 
 var commands = map[string]command{
-	"up":          update("up --no-verify --yes"),
+	"up":          update("up --no-verify"),
 	"finalize":    update("up --no-verify --yes-finalize"),
 	"rebalance":   update("up --no-verify --yes-rebalance"),
 	"renew":       update("certificate --renew --yes"),
