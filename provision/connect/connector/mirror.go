@@ -112,6 +112,8 @@ const (
 	systemTopics = `__.*,mm2-.*\.internal,.*\.checkpoints\.internal,` +
 		`(weir-)?connect-(configs|offsets|status),weir-verify,weir-bench-.*`
 	excludedGroups = `__.*,console-consumer-.*,connect-.*,weir-verify.*`
+	// systemGroups is the part of excludedGroups that no application's group matches.
+	systemGroups = `__.*,console-consumer-.*,weir-verify.*`
 	// excludedConfigs holds the settings that depend on the brokers, that Kafka 4 removed, or that would make a copy
 	// reject old records or change their timestamps.
 	excludedConfigs = `(follower|leader)\.replication\.throttled\.replicas,unclean\.leader\.election\.enable,min\.insync\.replicas,` +
@@ -250,6 +252,12 @@ func (m Mirror) SkippedByDefault() func(string) bool {
 // GroupFilter returns a function that reports whether the mirror translates a group's offsets.
 func (m Mirror) GroupFilter() func(string) bool {
 	return filter(m.Groups, list(cmp.Or(m.Config["groups.exclude"], excludedGroups)))
+}
+
+// GroupSkippedByDefault is like [Mirror.SkippedByDefault] for groups, such as those of the source's sink connectors.
+func (m Mirror) GroupSkippedByDefault() func(string) bool {
+	wanted, copied := filter(m.Groups, list(systemGroups)), m.GroupFilter()
+	return func(name string) bool { return m.Config["groups.exclude"] == "" && wanted(name) && !copied(name) }
 }
 
 // SinkFilter returns a function that reports whether a sink connector with the given configuration reads a topic.

@@ -56,6 +56,12 @@ func (s *Status) addGroups(o *observation, before map[string]lag.Positions) erro
 	}
 	s.blockOn(unmatched(o.Groups, slices.AppendSeq(slices.Clone(shareGroups), maps.Keys(active))), "no group that the mirror may describe in the source matches %s")
 	s.blockOn(shareGroups, "MirrorMaker cannot translate the state of the share groups %s; let them finish, and exclude them (docs/mirrors.md#groups)")
+	skipped, err := o.skippedGroups()
+	if err != nil {
+		return fmt.Errorf("inspect the source: %w", err)
+	}
+	s.blockOn(skipped, "the default exclusions skip the groups %s, which read mirrored topics; "+
+		"set groups.exclude in the mirror's config to translate or to omit their offsets (docs/mirrors.md#groups)")
 	names := slices.AppendSeq(slices.Collect(maps.Keys(o.source.groups)), maps.Keys(o.target.groups))
 	slices.Sort(names)
 	var problems []string
@@ -82,6 +88,22 @@ func (s *Status) addGroups(o *observation, before map[string]lag.Positions) erro
 	}
 	s.blockEach(problems)
 	return nil
+}
+
+// skippedGroups returns the sorted groups that have offsets in the mirrored topics of the source, and that the mirror
+// ignores although the user has not excluded them.
+func (o observation) skippedGroups() (names []string, err error) {
+	source := o.source // a copy, because readGroups replaces its groups
+	if _, _, err := source.readGroups(o.GroupSkippedByDefault()); err != nil {
+		return nil, err
+	}
+	for name, offsets := range source.groups {
+		if len(offsets) > 0 {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names, nil
 }
 
 // nextOffsets returns a group's offsets in the source, and adds the start of each mirrored partition in which only this

@@ -115,6 +115,21 @@ func TestCutover_ChecksGroupsInBothClusters(t *testing.T) {
 	}
 }
 
+func TestAddGroups_BlocksOnGroupsThatAreSkippedByDefault(t *testing.T) {
+	groups := map[string]int64{"connect-billing": 2, "connect-other-topic": -1, "console-consumer-1": 2}
+	for exclude, want := range map[string]string{"": "skip the groups connect-billing, which", "con.*": ""} {
+		o, s := caughtUp("abcd", "abcd", ""), Status{}
+		o.Groups = []string{".*"}
+		o.Config = map[string]string{"groups.exclude": exclude}
+		o.source.client, o.target.client = clusterWithGroups(t, groups), clusterWithGroups(t, nil)
+		err := s.addGroups(&o, nil)
+		got := strings.Join(s.Blockers, ";")
+		if err != nil || strings.Contains(got, "default exclusions") != (want != "") || !strings.Contains(got, want) {
+			t.Errorf("groups.exclude %q: got %q and %v, want %q", exclude, got, err, want)
+		}
+	}
+}
+
 func TestNextOffsets_CountsPartitionsThatOnlyTheTargetHas(t *testing.T) {
 	for offset, want := range map[int64]lag.Positions{4: {}, 5: {t0: 10}, 15: {t0: 10}} {
 		if got := healthy().nextOffsets(nil, lag.Positions{t0: offset, {Topic: "local"}: 7}); !maps.Equal(got, want) {
