@@ -17,8 +17,7 @@ func AdoptedSections(c config.Config) ([]byte, error) {
 	n := toNode(reflect.ValueOf(config.Config{ZooKeeper: c.ZooKeeper, Kafka: c.Kafka}))
 	n.Content = append(n.Content, scalar("topics"), &yaml.Node{Kind: yaml.SequenceNode})
 	arrangeAdopted("", n)
-	n.Content[0].HeadComment = "adopt: true replaces the existing servers and keeps their data. " +
-		"It can stay after adoption."
+	n.Content[0].HeadComment = "adopt: true replaces the existing servers and keeps their data."
 	servers, err := indented(n)
 	if err != nil {
 		return nil, err
@@ -47,6 +46,7 @@ const existingSettingsComment = "Settings of the running cluster. Removing a lin
 
 // adoptedComments holds the comment above the key at a path.
 var adoptedComments = map[string]string{
+	"zookeeper.adopt":        "Remove this key after adoption, so that ZooKeeper listens only on the machines' addresses.",
 	"zookeeper.config":       existingSettingsComment,
 	"kafka.config":           existingSettingsComment,
 	"kafka.listeners":        "The first listener is the inter-broker listener.",
