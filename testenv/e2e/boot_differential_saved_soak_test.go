@@ -25,7 +25,7 @@ const (
 	fateSaved      fate = "were saved"
 	fateOnNoDisk   fate = "were below the checkpoint of no disk that had them"
 	fateOnFollower fate = "are only on a follower, because the leader has a hole"
-	fateNoLeader   fate = "were erased from a broker that started before the partition had a leader"
+	fateNoLeader   fate = "were erased from a broker that started before the partition's next leader"
 	fateUnsaved    fate = "were erased from a broker that returned to a running leader"
 )
 
@@ -36,16 +36,25 @@ func logFates(t *testing.T, where string, fates map[fate]int) {
 	}
 }
 
-// countFates fails if a replica has lost a record to a leader that was running before its check compared the two.
+// countFates fails if a replica has lost a record to a leader that was running before its check compared the two. That
+// includes a leader that Kafka elects only when the last broker returns.
 func (o *plannedOutage) countFates(t *testing.T) map[fate]int {
 	saved, remaining := o.takeSaved(t), o.readDisks(t)
-	compared := map[int]time.Time{}
+	compared, started := map[int]time.Time{}, map[int]time.Time{}
 	for machine := range o.held {
-		compared[machine] = o.comparisonTime(t, machine)
+		compared[machine] = o.lastLogged(t, machine, ": (checking|comparing) the logs")
+		started[machine] = o.lastLogged(t, machine, brokerStarted)
+	}
+	cameLast := func(machine int) bool {
+		return !slices.ContainsFunc(o.plan.starts, func(other int) bool {
+			return other != machine && started[other].After(compared[machine])
+		})
 	}
 	all, returns := map[fate]int{}, 0
 	for p, acked := range o.acked {
-		returned := func(machine int) bool { return !o.led[p].IsZero() && o.led[p].Before(compared[machine]) }
+		returned := func(machine int) bool {
+			return cameLast(machine) || !o.led[p].IsZero() && o.led[p].Before(compared[machine])
+		}
 		for machine := range o.held {
 			if returned(machine) {
 				returns++
@@ -149,13 +158,12 @@ func (o *plannedOutage) takeSaved(t *testing.T) keptOffsets {
 	return saved
 }
 
-// comparisonTime returns a time just before the latest check of a machine looked for leaders.
-func (o *plannedOutage) comparisonTime(t *testing.T, machine int) time.Time {
-	const lines = ` --output=short-unix | grep -E ': (checking|comparing) the logs' | tail -n 1`
+// lastLogged returns the time of the last line that matches a pattern in a broker's journal.
+func (o *plannedOutage) lastLogged(t *testing.T, machine int, pattern string) time.Time {
 	var seconds float64
-	line := on(t, o.machine(machine), brokerJournal+lines)
+	line := on(t, o.machine(machine), brokerJournal+" --output=short-unix | grep -E '"+pattern+"' | tail -n 1")
 	if _, err := fmt.Sscan(line, &seconds); err != nil {
-		t.Fatalf("machine %d: got %q, want the time of its check: %v", machine, line, err)
+		t.Fatalf("machine %d: got %q, want the time of %q: %v", machine, line, pattern, err)
 	}
 	return time.UnixMilli(int64(seconds * 1000))
 }

@@ -1,6 +1,5 @@
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,24 +19,27 @@ import org.apache.kafka.common.utils.Utils;
 
 /**
  * Asks the running leaders where the local replicas diverge from their logs. It reads no records, and does not wait
- * for a partition to get a leader. It only repeats a request to a broker that is taking over.
+ * for a partition to get a leader. It only repeats a request to a broker that is taking over. With KRaft, a partition
+ * can stay offline until this broker registers, and then go to another one, so that broker is asked instead.
  */
 final class Leaders {
   private static final long RETRY_MS = 500;
 
   private final Options options;
+  private final LogDirs logs;
   /** The first committed offset that the leader does not have, for each replica that has one. */
   final Map<Replica, Long> diverged = new ConcurrentHashMap<>();
   private final Set<Replica> pending = ConcurrentHashMap.newKeySet();
 
-  Leaders(Options options) {
+  Leaders(Options options, LogDirs logs) {
     this.options = options;
+    this.logs = logs;
   }
 
   /** Updates diverged. A replica whose leader has stopped since the previous call keeps its result. */
-  void compare(Collection<Replica> replicas) throws IOException, InterruptedException {
+  void compare() throws Exception {
     pending.clear();
-    replicas.stream().filter(r -> !r.committedEpochs().isEmpty()).forEach(pending::add);
+    logs.all().stream().filter(r -> !r.committedEpochs().isEmpty()).forEach(pending::add);
     Timer timer = Time.SYSTEM.timer(Peers.REQUEST_MS);
     while (!pending.isEmpty()) {
       Optional<Properties> settings = Peers.clientSettings(options);
@@ -74,9 +76,10 @@ final class Leaders {
     return Optional.empty();
   }
 
-  private void askLeaders(Properties settings, Leadership leadership) throws InterruptedException {
+  private void askLeaders(Properties settings, Leadership leadership) throws Exception {
     leadership.brokers.remove(options.brokerId()); // the session from before a crash
     Map<Node, List<Replica>> byLeader = new HashMap<>();
+    List<Replica> withoutIsr = new ArrayList<>();
     for (Replica replica : pending) {
       PartitionState state = leadership.partitions.get(replica.partition);
       if (state == null && isHandedOver(replica)) {
@@ -87,11 +90,38 @@ final class Leaders {
         pending.remove(replica);
       } else if (leadership.brokers.containsKey(state.leader)) {
         byLeader.computeIfAbsent(leadership.brokers.get(state.leader), node -> new ArrayList<>()).add(replica);
+      } else if (state.offline && state.isr.isEmpty() && !isHandedOver(replica)) {
+        withoutIsr.add(replica);
       } else if (!isTakenOver(replica, state, leadership)) {
         pending.remove(replica);
       }
     }
-    Peers.concurrently(byLeader.keySet(), leader -> ask(settings, leader, byLeader.get(leader)));
+    Peers.concurrently(byLeader.keySet(), leader -> ask(settings, leader, byLeader.get(leader), PeerLogs::epochEnds));
+    Map<Node, List<Replica>> bySuccessor = successors(withoutIsr, leadership);
+    Peers.concurrently(bySuccessor.keySet(), next -> ask(settings, next, bySuccessor.get(next), PeerLogs::followerEpochEnds));
+  }
+
+  /** Groups replicas by the running broker that will lead them. Only eligible leader replicas leave an ISR empty. */
+  private Map<Node, List<Replica>> successors(List<Replica> offline, Leadership leadership) throws Exception {
+    Map<Node, List<Replica>> all = new HashMap<>();
+    if (offline.isEmpty()) {
+      return all;
+    }
+    Map<TopicPartition, PartitionState> states = new Metadata(options).current(Replica.topics(offline)).orElse(Map.of());
+    boolean stoppedCleanly = logs.stoppedCleanly();
+    for (Replica replica : offline) {
+      PartitionState state = states.get(replica.partition);
+      if (state == null || !state.offline) { // the next round sees the change
+        continue;
+      }
+      Node successor = leadership.brokers.get(state.successor(options.brokerId(), stoppedCleanly));
+      if (successor == null) {
+        pending.remove(replica);
+      } else {
+        all.computeIfAbsent(successor, node -> new ArrayList<>()).add(replica);
+      }
+    }
+    return all;
   }
 
   /** Reports whether the check has seen another leader, which the brokers may not know yet. */
@@ -104,7 +134,11 @@ final class Leaders {
     return isHandedOver(replica) || (state.offline && state.isr.stream().anyMatch(leadership.brokers::containsKey));
   }
 
-  private void ask(Properties settings, Node leader, List<Replica> replicas) {
+  private interface EpochRequest {
+    Map<TopicPartition, EpochEndOffset> send(PeerLogs peer, Map<TopicPartition, Integer> epochs) throws IOException;
+  }
+
+  private void ask(Properties settings, Node leader, List<Replica> replicas, EpochRequest request) {
     if (Peers.probe(leader.host(), leader.port()) != Peers.Port.OPEN) {
       replicas.forEach(pending::remove);
       return;
@@ -114,7 +148,7 @@ final class Leaders {
       while (!searches.isEmpty()) {
         Map<TopicPartition, Integer> epochs = new HashMap<>();
         searches.forEach(search -> epochs.put(search.replica.partition, search.epoch));
-        Map<TopicPartition, EpochEndOffset> ends = peer.epochEnds(epochs);
+        Map<TopicPartition, EpochEndOffset> ends = request.send(peer, epochs);
         searches.removeIf(search -> apply(search, ends.get(search.replica.partition)));
       }
     } catch (IOException | KafkaException e) {

@@ -18,6 +18,9 @@ final class LogDirs {
   /** The replicas of a log directory share this many bytes for checksums. Kafka's own recovery reads all active segments afterwards. */
   private static final long VALIDATED_BYTES = 1 << 30;
   private static final String CHECKPOINT = "replication-offset-checkpoint";
+  private static final String CLEAN_SHUTDOWN = ".kafka_cleanshutdown";
+  /** A broker that stops before it has registered writes the epoch -1, which the controller counts as unclean. */
+  private static final Pattern BROKER_EPOCH = Pattern.compile(".*\"brokerEpoch\":\\d.*");
 
   private final List<Path> dirs;
   private final Map<TopicPartition, Replica> replicas = new TreeMap<>(Comparator.comparing(TopicPartition::topic).thenComparing(TopicPartition::partition));
@@ -63,7 +66,12 @@ final class LogDirs {
 
   /** Makes the shutdown count as unclean, so that Kafka recovers the logs, and drops the broker from the eligible leader replicas. */
   void forceRecovery() {
-    dirs.forEach(dir -> dir.resolve(".kafka_cleanshutdown").toFile().delete());
+    dirs.forEach(dir -> dir.resolve(CLEAN_SHUTDOWN).toFile().delete());
+  }
+
+  /** Reports whether a KRaft controller will count the broker's last shutdown as clean. */
+  boolean stoppedCleanly() {
+    return dirs.stream().noneMatch(dir -> StateFile.read(dir.resolve(CLEAN_SHUTDOWN), BROKER_EPOCH).isEmpty());
   }
 
   /** Reports whether any file has changed since the logs were read, for example because a disk was mounted late. */

@@ -16,4 +16,14 @@ final class PartitionState {
   boolean mayElect(int broker) {
     return isr.contains(broker) || offline && lastKnownLeader.contains(broker);
   }
+
+  /**
+   * Returns the broker that will lead an offline partition without an ISR after the given one has registered. Kafka
+   * elects an eligible replica that has stopped cleanly, and otherwise the last known leader, whatever that has lost
+   * (PartitionChangeBuilder.electAnyLeader).
+   */
+  int successor(int broker, boolean stoppedCleanly) {
+    boolean staysEligible = stoppedCleanly && eligible.contains(broker);
+    return staysEligible || lastKnownLeader.isEmpty() ? broker : lastKnownLeader.get(0);
+  }
 }

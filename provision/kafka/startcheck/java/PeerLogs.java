@@ -81,6 +81,19 @@ final class PeerLogs implements AutoCloseable {
     return all;
   }
 
+  /** Returns the same as epochEnds, from any replica. A fetch beyond the end of a log always reports a diverging epoch. */
+  Map<TopicPartition, EpochEndOffset> followerEpochEnds(Map<TopicPartition, Integer> epochs) throws IOException {
+    FetchRequestData request = new FetchRequestData();
+    epochs.forEach((partition, epoch) -> addFetch(request, partition, Long.MAX_VALUE, epoch));
+    Map<TopicPartition, EpochEndOffset> all = new HashMap<>();
+    fetch(request).forEach((partition, found) -> {
+      boolean isAboveAll = found.errorCode() == Errors.OFFSET_OUT_OF_RANGE.code(); // the epoch and its end are then -1
+      all.put(partition, new EpochEndOffset().setErrorCode(isAboveAll ? Errors.NONE.code() : found.errorCode())
+          .setLeaderEpoch(found.divergingEpoch().epoch()).setEndOffset(found.divergingEpoch().endOffset()));
+    });
+    return all;
+  }
+
   /** Omits the partitions for which the broker returns an error. */
   Map<TopicPartition, Copy> read(List<TopicPartition> partitions) throws IOException {
     ListOffsetsRequestData request = new ListOffsetsRequestData().setReplicaId(DEBUGGING_REPLICA);
@@ -153,16 +166,22 @@ final class PeerLogs implements AutoCloseable {
    */
   private void narrow(Map<TopicPartition, Search> searches) throws IOException {
     FetchRequestData request = new FetchRequestData();
-    searches.forEach((partition, search) -> {
-      FetchRequestData.FetchPartition fetch = new FetchRequestData.FetchPartition()
-          .setPartition(partition.partition()).setFetchOffset(search.end).setLastFetchedEpoch(search.middle());
-      request.topics().add(new FetchRequestData.FetchTopic().setTopic(partition.topic()).setPartitions(List.of(fetch)));
-    });
+    searches.forEach((partition, search) -> addFetch(request, partition, search.end, search.middle()));
+    fetch(request).forEach((partition, found) -> searches.get(partition).apply(found));
+  }
+
+  private static void addFetch(FetchRequestData request, TopicPartition partition, long offset, int epoch) {
+    FetchRequestData.FetchPartition fetch = new FetchRequestData.FetchPartition()
+        .setPartition(partition.partition()).setFetchOffset(offset).setLastFetchedEpoch(epoch);
+    request.topics().add(new FetchRequestData.FetchTopic().setTopic(partition.topic()).setPartitions(List.of(fetch)));
+  }
+
+  private Map<TopicPartition, FetchResponseData.PartitionData> fetch(FetchRequestData request) throws IOException {
+    Map<TopicPartition, FetchResponseData.PartitionData> all = new HashMap<>();
     for (FetchResponseData.FetchableTopicResponse topic : ((FetchResponseData) call(request, 12)).responses()) {
-      for (FetchResponseData.PartitionData found : topic.partitions()) {
-        searches.get(new TopicPartition(topic.topic(), found.partitionIndex())).apply(found);
-      }
+      topic.partitions().forEach(found -> all.put(new TopicPartition(topic.topic(), found.partitionIndex()), found));
     }
+    return all;
   }
 
   private ApiMessage call(ApiMessage request, int version) throws IOException {

@@ -17,12 +17,12 @@ final class Rescue {
   Rescue(Options options, LogDirs logs) {
     this.options = options;
     this.logs = logs;
-    leaders = new Leaders(options);
+    leaders = new Leaders(options, logs);
     files = new SavedFiles(logs.inUse());
   }
 
-  void run() throws IOException, InterruptedException {
-    leaders.compare(logs.all());
+  void run() throws Exception {
+    leaders.compare();
     if (leaders.diverged.isEmpty()) {
       return;
     }
@@ -39,7 +39,7 @@ final class Rescue {
       if (logs.haveChanged()) {
         System.exit(StartCheck.FILES_CHANGED);
       }
-      leaders.compare(logs.all());
+      leaders.compare();
     }
     Files.deleteIfExists(options.state("saving"));
   }

@@ -12,6 +12,7 @@ final class Rules {
 
   public static void main(String[] args) throws Exception {
     elections();
+    successors();
     waiters();
     deadlines();
     directories();
@@ -41,6 +42,24 @@ final class Rules {
 
   private static Optional<Integer> leader(Replica own, Map<Integer, Copy> others, boolean lastChance) {
     return new Comparison(SELF, own, others).leader(2, lastChance, true);
+  }
+
+  private static void successors() throws Exception {
+    PartitionState state = replica(300, SELF).state;
+    want("no last known leader", state.successor(SELF, false), SELF);
+    state.lastKnownLeader = List.of(1);
+    want("eligible after a clean shutdown", state.successor(SELF, true), SELF);
+    want("eligible after a crash", state.successor(SELF, false), 1);
+    state.eligible = List.of(2);
+    want("not eligible", state.successor(SELF, true), 1);
+
+    Path dir = Files.createTempDirectory(Path.of("."), "log");
+    LogDirs logs = new LogDirs(List.of(dir));
+    want("no shutdown file", logs.stoppedCleanly(), false);
+    Files.writeString(dir.resolve(".kafka_cleanshutdown"), "{\"version\":0,\"brokerEpoch\":-1}");
+    want("a shutdown before the registration", logs.stoppedCleanly(), false);
+    Files.writeString(dir.resolve(".kafka_cleanshutdown"), "{\"version\":0,\"brokerEpoch\":17}");
+    want("a clean shutdown", logs.stoppedCleanly(), true);
   }
 
   private static void elections() throws Exception {
