@@ -35,7 +35,9 @@ func TestEngine_AliasKeepsClusterResources_WithPulumi(t *testing.T) {
 		args := &weir.ClusterArgs{
 			Machines: weir.ClusterMachineArray{weir.ClusterMachineArgs{
 				Name: pulumi.String("m1"), Address: pulumi.String(h.Address), Port: pulumi.Int(h.Port), HostKey: pulumi.String(strings.TrimSpace(h.HostKey)),
+				InstanceId: pulumi.String("m1"),
 			}},
+			Verify:  pulumi.Bool(false),
 			Secrets: pulumi.StringMap{"sshPrivateKey": pulumi.String(h.PrivateKey)},
 		}
 		if now.clusterName != "" {

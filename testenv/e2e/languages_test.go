@@ -168,7 +168,8 @@ func testExamples_Article(t *testing.T) {
 	g := withPackage(t)
 	g.must(t, 0, "cp -R share/weir/starter article")
 	g = g.inStack(t, "article")
-	g.edit(t, "main.go", "Verify:", fmt.Sprintf("Name: pulumi.String(%q), Verify:", exampleStack), "Heap:", fmt.Sprintf("JvmOptions: pulumi.String(%q), Heap:", quickJVM))
+	g.edit(t, "main.go", "Containers:", fmt.Sprintf("Name: pulumi.String(%q), Containers:", exampleStack),
+		"Heap:", fmt.Sprintf("JvmOptions: pulumi.String(%q), Heap:", quickJVM))
 	g.must(t, 0, `pulumi plugin install resource weir 0.1.0 --file ../dist/pulumi-resource-weir-v0.1.0-linux-*.tar.gz
 mkdir -p sdks/weir-weir && cp -R "$REPO/infra/weir" sdks/weir-weir/ && echo 'module weir/infra' >sdks/weir-weir/go.mod
 go -C sdks/weir-weir mod edit -go 1.27.0

@@ -31,7 +31,7 @@ type readme struct{ project }
 func testReadme_PulumiUp(t *testing.T) {
 	r := readme{newProject(t, readmeStack).withContainers(t, "readme-", 3).withEnv("WEIR_SLOW=" + busyHost)}
 	r.rewrite(t, "../../docs/examples/Pulumi.local.yaml", "172.30.77.", readmeNetwork, "weir-", "readme-",
-		"    verify:", "    containers: {subnet: "+readmeNetwork+"0/24}\n    verify:")
+		"    machines:", "    containers: {subnet: "+readmeNetwork+"0/24}\n    machines:")
 	step(t, "install", r.install)
 	step(t, "ops verify", r.verify)
 	step(t, "no changes", r.updateWithoutChanges)

@@ -96,18 +96,22 @@ func TestConfirmChanges_PromptsOnlyWhenNeeded_WithPulumi(t *testing.T) {
 		name, machine, input string
 		agreed               bool
 		want                 string
+		refused              bool
 	}{
-		{"prompts for existing machines", own, "yes\n", false, "Type yes to confirm:"},
-		{"no prompt with --yes", own, "no\n", true, ""},
-		{"warns without a terminal", own, "", false, "pass --yes to suppress this warning"},
-		{"no warning with --yes without a terminal", own, "", true, ""},
-		{"no prompt for containers", container, "no\n", false, ""},
+		{"prompts for existing machines", own, "yes\n", false, "Type yes to confirm:", false},
+		{"no prompt with --yes", own, "no\n", true, "", false},
+		{"refuses without a terminal", own, "", false, "", true},
+		{"no warning with --yes without a terminal", own, "", true, "", false},
+		{"no prompt for containers", container, "no\n", false, "", false},
 	} {
 		a, stderr := apptest.WithInput(c.input)
 		s := stackWithMachine(t, apptest.EngineProject(t), c.machine, new(bool))
 		err := commands{a}.confirmChanges(s, c.agreed, plan.Document{Stack: "demo", Changes: true}, a.Console.NewProgress())
 		summary, more, _ := strings.Cut(stderr.String(), "\n")
-		if err != nil || !strings.Contains(more, c.want) || c.want == "" && more != "" || !strings.HasPrefix(summary, "stack demo: ") {
+		if (err != nil) != c.refused || c.refused && !strings.Contains(err.Error(), "pass --yes") {
+			t.Errorf("%s: got error %v, want a refusal: %t", c.name, err, c.refused)
+		}
+		if !strings.Contains(more, c.want) || c.want == "" && more != "" || !strings.HasPrefix(summary, "stack demo: ") {
 			t.Errorf("%s: %v; want a summary, and %q, in %q", c.name, err, c.want, stderr)
 		}
 	}
