@@ -124,7 +124,7 @@ func TestDefaults_Cluster_Soak(t *testing.T) {
 	})
 	step(t, "a replacement is refused", func(t *testing.T) {
 		const replace = "pulumi up --yes --replace '**::weir:index:Machine::**'"
-		wantAll(t, s.run(t, pulumiFailed, replace), "WEIR_REPLACE_MACHINES")
+		wantAll(t, s.run(t, pulumiFailed, replace), "cannot replace machine k-1")
 		s.OmitInstanceIDs = true
 		wantAll(t, s.run(t, pulumiFailed, replace), "machines[0].instanceId")
 	})
