@@ -35,9 +35,9 @@ jobs:
 testenv:
   files: ["**/testenv/*.go", "!$test"]
   listMode: lax
-  allow: [weir/provision/message/hint$, weir/provision/remote/timeout$]
+  allow: [weir/provision/message/hint$, weir/provision/remote/timeout$, weir/provision/workstation/filelock$]
   deny:
-    weir/: testenv only creates machines; only its tests may import weir packages other than hint and timeout
+    weir/: testenv only creates machines; only its tests may import weir packages other than hint, timeout and filelock
 days:
   files: ["**/testenv/days/**"]
   listMode: lax

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 	"sync"
 
 	"github.com/containerd/errdefs"
@@ -191,6 +192,9 @@ func (e *engine) removeContainer(ctx context.Context, id string) error {
 	return e.awaitGone(ctx, id)
 }
 
+// removalPoll is the interval between checks of a removal that another process has begun.
+const removalPoll = 20 * time.Millisecond
+
 func (e *engine) awaitGone(ctx context.Context, id string) error {
 	ctx, cancel := timeout.LimitTo(ctx, stopTimeout, "container "+id+" was not removed within")
 	defer cancel()
@@ -199,7 +203,7 @@ func (e *engine) awaitGone(ctx context.Context, id string) error {
 		if errdefs.IsNotFound(err) {
 			return nil
 		}
-		if err := pause(ctx, lockPoll); err != nil {
+		if err := pause(ctx, removalPoll); err != nil {
 			return err
 		}
 	}

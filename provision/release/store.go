@@ -15,20 +15,15 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
 
 	"weir/provision/message/phrase"
+	"weir/provision/workstation/filelock"
 )
 
-const (
-	// fetchTimeout limits the time to fetch all missing items of one lock. It leaves ample room for 500 MB over
-	// a slow office connection.
-	fetchTimeout = 30 * time.Minute
-	// lockPoll is the interval between attempts to acquire the store's file lock while another process holds
-	// it.
-	lockPoll = 100 * time.Millisecond
-)
+// fetchTimeout limits the time to fetch all missing items of one lock. It leaves ample room for 500 MB over
+// a slow office connection.
+const fetchTimeout = 30 * time.Minute
 
 // Store is a content-addressed cache of release files (blobs) and of the packs built from them. Multiple
 // processes can share its directory. A Store is safe for concurrent use and must not be copied.
@@ -148,32 +143,10 @@ func (s *Store) exclusive(ctx context.Context, work func(ctx context.Context, tm
 	return work(ctx, tmp)
 }
 
-// lock acquires the store's file lock, which the kernel releases if the process exits. It polls because a
-// blocking flock cannot be canceled.
+// lock acquires the store's file lock.
 func (s *Store) lock(ctx context.Context) (unlock func(), err error) {
-	f, err := os.OpenFile(filepath.Join(s.Dir, "lock"), os.O_CREATE|os.O_RDWR, 0o644)
-	if err != nil {
-		return nil, fmt.Errorf("open cache lock file: %w", err)
-	}
-	ticker := time.NewTicker(lockPoll)
-	defer ticker.Stop()
-	for waited := false; ; waited = true {
-		err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
-		if err == nil {
-			return func() { _ = f.Close() }, nil
-		}
-		if !errors.Is(err, syscall.EWOULDBLOCK) && !errors.Is(err, syscall.EINTR) {
-			return nil, errors.Join(fmt.Errorf("lock %s: %w", f.Name(), err), f.Close())
-		}
-		if !waited {
-			s.report("waiting", "for another process to release the lock on "+s.Dir, 0)
-		}
-		select {
-		case <-ctx.Done():
-			return nil, errors.Join(fmt.Errorf("waiting for another process to release the lock on %s: %w", s.Dir, ctx.Err()), f.Close())
-		case <-ticker.C:
-		}
-	}
+	waiting := func() { s.report("waiting", "for another process to release the lock on "+s.Dir, 0) }
+	return filelock.Acquire(ctx, filepath.Join(s.Dir, "lock"), waiting)
 }
 
 // admit moves a fetched file into the store if its checksum matches, and deletes it otherwise. from names the
