@@ -14,7 +14,8 @@ func TestModule(t *testing.T) {
 	dir := t.TempDir()
 	run := func(t *testing.T, script string) string {
 		cmd := exec.CommandContext(t.Context(), "sh", "-ec", script, dir, manifest)
-		cmd.Env = append(os.Environ(), "GOPROXY=off", "PATH="+filepath.Join(dir, "fake")+":"+os.Getenv("PATH"))
+		cmd.Env = append(os.Environ(), "GOPROXY=off", "GOSUMDB=off",
+			"PATH="+filepath.Join(dir, "fake")+":"+os.Getenv("PATH"))
 		out, err := cmd.CombinedOutput()
 		if err != nil {
 			t.Fatalf("%s: %v\n%s", script, err, out)
