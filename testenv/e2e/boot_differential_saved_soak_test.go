@@ -53,7 +53,7 @@ func (o *plannedOutage) countFates(t *testing.T) map[fate]int {
 	all, returns := map[fate]int{}, 0
 	for p, acked := range o.acked {
 		returned := func(machine int) bool {
-			return cameLast(machine) || !o.led[p].IsZero() && o.led[p].Before(compared[machine])
+			return cameLast(machine) || (!o.led[p].IsZero() && o.led[p].Before(compared[machine]))
 		}
 		for machine := range o.held {
 			if returned(machine) {
