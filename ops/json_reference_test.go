@@ -37,6 +37,7 @@ import (
 	"weir/ops/internal/machines/rollcmd"
 	"weir/ops/internal/root"
 	"weir/ops/internal/stacks/validate"
+	"weir/ops/internal/tests/temporary"
 	"weir/ops/internal/topics/config"
 	"weir/ops/internal/topics/group"
 	"weir/ops/internal/topics/topic"
@@ -83,7 +84,7 @@ func TestJSONReferenceIsUpToDate(t *testing.T) {
 		{"ops user list -o json (array)", acl.User{}}, {"ops user certificates -o json (array)", issued.Certificate{}}, {"ops acl list -o json (array)", acl.Binding{}},
 		{"ops describe broker ID -o json", describe.Broker{}}, {"ops describe controller MACHINE -o json", describe.Controller{}},
 		{"ops describe topic TOPIC -o json", describe.Topic{}}, {"ops describe group GROUP -o json", group.Description{}}, {"ops describe job NAME -o json", describe.Job{}},
-		{"ops top -o json", web.Top{}},
+		{"ops top -o json", web.Top{}}, {"ops test --list -o json (array)", temporary.Reusable{}},
 		{"Records in TOPIC.popularity: PARTITION/PAGE", snapshot.Page{}}, {"Records in TOPIC.popularity: PARTITION", snapshot.Marker{}},
 		{"Records in TOPIC.popularity: top", snapshot.Top{}}, {"weir-producer --manifest FILE", producer.Manifest{}},
 	} {

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/netip"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/containerd/errdefs"
@@ -38,12 +36,12 @@ type LeaseSpec struct {
 	Subnet netip.Prefix
 	// Shared replaces Spec.Shared of the stack's machines. The engine need not see that directory; see [Lease.CopyIn].
 	Shared string
-	// Outlives keeps the machines running after this process has exited, until [SweepLeases] removes them.
-	Outlives bool
+	// Idle, if not 0, keeps the lease until no process has held it for that long, less up to 20 s; see [JoinLease].
+	Idle time.Duration
 }
 
 // Lease reserves a stack's name and network for this process, among all users of the engine. The machines that [Ensure]
-// creates in that stack publish no ports, and power off when this process exits.
+// creates in that stack publish no ports, and power off when the lease ends. By default, it ends with this process.
 //
 // A lease is an unprivileged container that exits when this process's connection to its input closes. The engine
 // arbitrates, because container names are unique. Testcontainers' reaper would need a registry and the engine's socket.
@@ -87,7 +85,7 @@ func (l *Lease) acquire(ctx context.Context, progress func(string)) error {
 	if err != nil {
 		return err
 	}
-	l.Routable = networks.Routable && strings.HasPrefix(l.engine.api.DaemonHost(), "unix:") // a local port may be a tunnel
+	l.Routable = networks.Direct
 	image, err := l.engine.ensureImage(ctx, debian, progress)
 	if err != nil {
 		return err
@@ -113,8 +111,8 @@ func (l *Lease) create(ctx context.Context, image string, mounted bool) error {
 	created, err := l.engine.api.ContainerCreate(ctx, client.ContainerCreateOptions{
 		Name: name,
 		Config: &container.Config{
-			Image: image, Cmd: []string{"flock", leaseDir, "cat"}, Labels: map[string]string{labelLeaseOf: l.spec.Stack},
-			OpenStdin: true, StdinOnce: true, NetworkDisabled: l.Routable,
+			Image: image, Cmd: leaseCommand(l.spec.Idle), Labels: map[string]string{labelLeaseOf: l.spec.Stack},
+			OpenStdin: true, StdinOnce: l.spec.Idle == 0, NetworkDisabled: l.Routable,
 		},
 		HostConfig: &container.HostConfig{NetworkMode: network.NetworkNone, Mounts: []mount.Mount{shared, {Type: mount.TypeVolume, Target: leaseDir}}},
 	})
@@ -130,15 +128,23 @@ func (l *Lease) create(ctx context.Context, image string, mounted bool) error {
 	return nil
 }
 
-// start returns once the container echoes its input, which shows that it holds the lock.
 func (l *Lease) start(ctx context.Context) error {
+	return l.hold(ctx, func() error {
+		_, err := l.engine.api.ContainerStart(ctx, l.id, client.ContainerStartOptions{})
+		return err
+	})
+}
+
+// hold attaches to the container, and calls start. It returns once the container echoes its input, which shows that it
+// holds the lock.
+func (l *Lease) hold(ctx context.Context, start func() error) error {
 	stream, err := l.engine.api.ContainerAttach(ctx, l.id, client.ContainerAttachOptions{Stream: true, Stdin: true, Stdout: true})
 	if err != nil {
 		return fmt.Errorf("attach to container %s: %w", leaseName(l.spec.Stack), err)
 	}
 	context.AfterFunc(l.held, stream.Close)
 	defer context.AfterFunc(ctx, l.end)()
-	if _, err = l.engine.api.ContainerStart(ctx, l.id, client.ContainerStartOptions{}); err == nil {
+	if err = start(); err == nil {
 		go l.keepAlive(stream.Conn)
 		_, err = stream.Reader.ReadByte()
 	}
@@ -168,7 +174,7 @@ func (l *Lease) createNetwork(ctx context.Context) error {
 		return inUse
 	}
 	labels := Spec{Stack: l.spec.Stack, Project: l.spec.Project}.labels()
-	labels[labelLease], labels[labelOutlives] = l.id, strconv.FormatBool(l.spec.Outlives)
+	labels[labelLease] = l.id
 	subnet := l.spec.Subnet.Masked()
 	upper := subnet.Addr().As4()
 	upper[3] = 128 // otherwise, an application's container could take the address of a killed machine

@@ -8,42 +8,36 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 )
 
-const (
-	// labelLease marks a network and its machines with the ID of their lease's container.
-	labelLease = "weir.lease"
-	// labelOutlives holds LeaseSpec.Outlives on the network.
-	labelOutlives = "weir.lease.outlives"
-)
+// labelLease marks a network and its machines with the ID of their lease's container.
+const labelLease = "weir.lease"
+
+// generatorsDir is hidden on a temporary machine. Its programs make units for disks, swap and consoles, which a
+// container does not have, and delay the boot and each daemon-reload.
+const generatorsDir = "/usr/lib/systemd/system-generators"
 
 //go:embed lease_watch.sh
 var watchScript string
 
-// leaseTerms is the part of a lease that applies to new machines. It is read from the stack's network, because any process can
-// add a machine. The zero value means that the stack has no lease.
-type leaseTerms struct {
-	id       string
-	outlives bool
-}
-
-func (e *engine) leaseOf(ctx context.Context, stack string) (leaseTerms, error) {
+// leaseOf returns the ID of a stack's lease, or "". It is read from the network, because any process can add a machine.
+func (e *engine) leaseOf(ctx context.Context, stack string) (string, error) {
 	n, err := e.findNetwork(ctx, networkName(stack))
 	if n == nil {
-		return leaseTerms{}, err
+		return "", err
 	}
-	return leaseTerms{n.Labels[labelLease], n.Labels[labelOutlives] == "true"}, nil
+	return n.Labels[labelLease], nil
 }
 
-// bind ties a new machine to the lease.
-func (t leaseTerms) bind(r *testcontainers.ContainerRequest) {
+// bindToLease ties a new machine to a lease.
+func bindToLease(r *testcontainers.ContainerRequest, id string) {
 	configure, configureHost := r.ConfigModifier, r.HostConfigModifier
-	r.Labels[labelLease] = t.id
+	r.Labels[labelLease] = id
 	r.HostConfigModifier = func(h *container.HostConfig) {
 		configureHost(h)
-		h.VolumesFrom = []string{t.id}
+		h.VolumesFrom = []string{id}
+		h.Tmpfs[generatorsDir] = "ro"
 	}
 	r.ConfigModifier = func(c *container.Config) {
-		if configure(c); !t.outlives {
-			c.Cmd = append([]string{"/bin/sh", "-c", watchScript, "sh", leaseDir}, c.Cmd...)
-		}
+		configure(c)
+		c.Cmd = append([]string{"/bin/sh", "-c", watchScript, "sh", leaseDir}, c.Cmd...)
 	}
 }

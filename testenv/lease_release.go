@@ -23,28 +23,11 @@ const (
 
 // Release removes the machines, the network and the lease, even if ctx is done. Other containers are only disconnected.
 func (l *Lease) Release(ctx context.Context) error {
-	defer l.engine.close()
-	defer l.end()
+	defer l.Leave()
 	if l.id == "" {
 		return nil
 	}
 	return l.engine.removeLeased(context.WithoutCancel(ctx), l.id)
-}
-
-// Abandon leaves the stack to the next [SweepLeases]. If the machines are not routable, it keeps forwarding ports until then,
-// or until ctx is done.
-func (l *Lease) Abandon(ctx context.Context) error {
-	defer l.engine.close()
-	defer l.end()
-	if l.Routable {
-		return nil
-	}
-	if _, err := l.engine.api.ContainerRename(ctx, l.id, client.ContainerRenameOptions{NewName: leaseName(l.spec.Stack) + ".abandoned"}); err != nil {
-		return err
-	}
-	defer context.AfterFunc(ctx, l.end)()
-	<-l.held.Done()
-	return nil
 }
 
 // SweepLeases removes the stacks whose lease has ended, whoever held it, and returns their sorted names.
@@ -105,7 +88,7 @@ func isHeld(lease container.Summary, now time.Time) bool {
 	case container.StateCreated:
 		return now.Sub(time.Unix(lease.Created, 0)) < maxUnstartedAge
 	case container.StateRunning, container.StatePaused:
-		return slices.Contains(lease.Names, "/"+leaseName(lease.Labels[labelLeaseOf]))
+		return true
 	}
 	return false
 }

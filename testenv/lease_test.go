@@ -10,9 +10,12 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"testing"
+	"time"
 
+	"github.com/moby/moby/client"
 	"golang.org/x/crypto/ssh"
 )
 
@@ -102,21 +105,59 @@ func TestLease_StopsMachinesAfterFaults(t *testing.T) {
 	awaitMachine(t, ctx, m, isGone, SweepLeases)
 }
 
-func TestLease_ForwardsUntilSwept(t *testing.T) {
+func TestLease_ForwardsPorts(t *testing.T) {
 	const port = 24010
-	ctx, spec := testContext(t), testLeaseSpec()
-	spec.Outlives = true
-	l := forwardingLease(t, ctx, spec)
+	ctx := testContext(t)
+	l := forwardingLease(t, ctx, testLeaseSpec())
 	if err := l.Forward(port, leasedAddress); err != nil {
 		t.Fatal(err)
 	}
-	m := leasedMachine(t, ctx, l, port)
-	wantEcho(t, m, net.JoinHostPort(loopback.String(), fmt.Sprint(port)))
-	abandoned := make(chan error)
-	go func() { abandoned <- l.Abandon(ctx) }()
-	awaitMachine(t, ctx, m, isGone, SweepLeases)
-	if err := errors.Join(<-abandoned, ctx.Err()); err != nil {
-		t.Error(err)
+	wantEcho(t, leasedMachine(t, ctx, l, port), net.JoinHostPort(loopback.String(), fmt.Sprint(port)))
+}
+
+func TestLease_OutlivesItsHolders(t *testing.T) {
+	ctx, spec := testContext(t), testLeaseSpec()
+	spec.Idle = time.Hour
+	first, err := AcquireLease(ctx, spec, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	releaseAtEnd(t, first)
+	first.Leave()
+	for range 2 {
+		if removed, err := SweepLeases(ctx); err != nil || slices.Contains(removed, spec.Stack) {
+			t.Fatalf("got the removed stacks %v and error %v, want the lease to remain", removed, err)
+		}
+		next, err := JoinLease(ctx, first.ID(), spec.Stack)
+		if err != nil {
+			t.Fatal(err)
+		}
+		next.Leave()
+	}
+	if err := RemoveLease(ctx, first.ID()); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := JoinLease(ctx, first.ID(), spec.Stack); !errors.Is(err, ErrLeaseEnded) {
+		t.Errorf("got %v, want ErrLeaseEnded", err)
+	}
+}
+
+func TestLease_EndsWhenIdle(t *testing.T) {
+	ctx := testContext(t)
+	l := &Lease{spec: testLeaseSpec(), engine: testEngine(t, ctx)}
+	l.spec.Idle = time.Second
+	l.held, l.end = context.WithCancel(ctx)
+	releaseAtEnd(t, l)
+	if err := l.create(ctx, debian.imageRef(), false); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := l.engine.api.ContainerStart(ctx, l.id, client.ContainerStartOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	for !errors.Is(CheckLease(ctx, l.id), ErrLeaseEnded) {
+		if err := pause(ctx, bootPoll); err != nil {
+			t.Fatalf("got a running lease, want it to end: %v", err)
+		}
 	}
 }
 

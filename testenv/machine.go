@@ -184,7 +184,7 @@ func (e *engine) create(ctx context.Context, s Spec, netCfg netConfig, image str
 	if err != nil {
 		return nil, err
 	}
-	if lease.id != "" {
+	if lease != "" {
 		s.PublishedPort, s.Shared = 0, "" // the lease provides both
 	}
 	request := testcontainers.ContainerRequest{
@@ -199,8 +199,8 @@ func (e *engine) create(ctx context.Context, s Spec, netCfg netConfig, image str
 			endpoints[networkName(s.Stack)] = netCfg.endpoint()
 		},
 	}
-	if lease.id != "" {
-		lease.bind(&request)
+	if lease != "" {
+		bindToLease(&request, lease)
 	}
 	_, err = e.tc.CreateContainer(ctx, request)
 	if errdefs.IsConflict(err) { // lost a race with another user's run

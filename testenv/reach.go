@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/moby/moby/api/types/network"
@@ -47,8 +48,12 @@ const publishTimeout = 10 * time.Second
 
 // Engine describes the networks of the Docker engine.
 type Engine struct {
+	// ID distinguishes the engine from all others.
+	ID string
 	// Routable is true if this process reaches containers at their own addresses.
 	Routable bool
+	// Direct is true if the engine is routable and has a Unix socket. A local TCP port may be a tunnel to another host.
+	Direct bool
 	// Subnets lists the subnets that are in use.
 	Subnets []netip.Prefix
 }
@@ -73,7 +78,7 @@ func (e *engine) describe(ctx context.Context) (Engine, error) {
 	if err != nil {
 		return Engine{}, fmt.Errorf("list networks: %w", err)
 	}
-	var found Engine
+	found := Engine{ID: e.info.ID}
 	var bridges []string
 	for _, n := range list.Items {
 		for _, c := range n.IPAM.Config {
@@ -87,6 +92,7 @@ func (e *engine) describe(ctx context.Context) (Engine, error) {
 	// With a rootless engine or Docker Desktop, the interface docker0 can belong to a separate system daemon.
 	found.Routable = checkLocal(e.api.DaemonHost()) == nil && !isRootless(e.info) && e.info.OperatingSystem != "Docker Desktop" &&
 		(bridges == nil || slices.ContainsFunc(bridges, exists))
+	found.Direct = found.Routable && strings.HasPrefix(e.api.DaemonHost(), "unix:")
 	return found, nil
 }
 
@@ -110,7 +116,7 @@ func (e *engine) checkReachable(ctx context.Context, s Spec) error {
 		return err
 	}
 	lease, err := e.leaseOf(ctx, s.Stack)
-	if err == nil && lease.id == "" {
+	if err == nil && lease == "" {
 		err = checkLocal(e.api.DaemonHost())
 	}
 	if err == nil && s.PublishedPort == 0 {

@@ -63,6 +63,9 @@ func Fault(ctx context.Context, cluster, machine, fault string) error {
 	return containers.Fault(ctx, cluster, machine, fault)
 }
 
+// Engine describes the container engine.
+type Engine = containers.Engine
+
 // DescribeEngine describes the networks of the container engine. It fails if the engine is unreachable or cannot run machines.
 func DescribeEngine(ctx context.Context) (containers.Engine, error) {
 	return containers.DescribeEngine(ctx)
@@ -87,3 +90,17 @@ func AcquireLease(ctx context.Context, s LeaseSpec, report func(string)) (*Lease
 
 // SweepLeases removes the clusters whose lease has ended, and returns their names.
 func SweepLeases(ctx context.Context) ([]string, error) { return containers.SweepLeases(ctx) }
+
+// ErrLeaseEnded is returned for a lease that is no longer running.
+var ErrLeaseEnded = containers.ErrLeaseEnded
+
+// JoinLease holds a running lease that has an idle limit, together with any other holders.
+func JoinLease(ctx context.Context, id, stack string) (*Lease, error) {
+	return containers.JoinLease(ctx, id, stack)
+}
+
+// CheckLease returns [ErrLeaseEnded] unless a lease is running.
+func CheckLease(ctx context.Context, id string) error { return containers.CheckLease(ctx, id) }
+
+// RemoveLease removes a lease with its machines and its network, whoever holds it.
+func RemoveLease(ctx context.Context, id string) error { return containers.RemoveLease(ctx, id) }

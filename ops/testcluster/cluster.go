@@ -44,7 +44,7 @@ func New(t testing.TB, o Options) *Cluster {
 	if o.Say == nil {
 		o.Say = func(line string) { t.Log(line) }
 	}
-	c, err := start(context.Background(), o, false)
+	c, err := Start(context.Background(), o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,16 +59,14 @@ func New(t testing.TB, o Options) *Cluster {
 	return c
 }
 
-// Start starts a cluster and returns once it is ready for clients. The caller must call Close, because the
-// containers outlive the process. If the process is killed, a later Start removes them.
-func Start(ctx context.Context, o Options) (*Cluster, error) { return start(ctx, o, true) }
-
-func start(ctx context.Context, o Options, outlives bool) (*Cluster, error) {
+// Start starts a cluster and returns once it is ready for clients. The cluster is removed by Close, or when the process
+// ends. Canceling ctx interrupts only the start.
+func Start(ctx context.Context, o Options) (*Cluster, error) {
 	ops, err := filepath.EvalSymlinks(filepath.Join(programs.Dir("."), programs.Provider)) // an unrelated program is also called ops
 	if err != nil {
 		return nil, fmt.Errorf("weir's program ops is not on PATH; install weir's package, or add a checkout's bin directory (%w)", err)
 	}
-	process, c, err := keeper.Start(ctx, ops, keeper.Options(o), outlives)
+	process, c, err := keeper.Start(ctx, ops, keeper.Options(o))
 	if err != nil {
 		return nil, err
 	}
@@ -96,10 +94,19 @@ const (
 	Heal  = "heal"  // clears any of the faults above
 )
 
-// Fault injects a fault, such as [Kill], into a machine.
+// Fault injects a fault, such as [Kill], into a machine. With Options.Reuse, it fails while another run holds the
+// cluster, and later runs get a new one.
 func (c *Cluster) Fault(ctx context.Context, fault, machine string) error {
 	return c.keeper.Fault(ctx, fault, machine)
 }
 
-// Close removes the cluster and all of its data. Later calls only repeat the result.
+// maxLogLines keeps the logs of three brokers within a few megabytes.
+const maxLogLines = 10000
+
+// Logs returns each broker's latest 10,000 log lines, in order of time, and each prefixed with its machine's name. A
+// machine that is down has one line that says so. With Options.Reuse, the lines from before this run are omitted.
+func (c *Cluster) Logs(ctx context.Context) (string, error) { return c.keeper.Logs(ctx, maxLogLines) }
+
+// Close removes the cluster and all of its data, or leaves a reusable one to the next run.
+// Later calls only repeat the result.
 func (c *Cluster) Close() error { return c.keeper.Close() }

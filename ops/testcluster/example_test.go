@@ -16,7 +16,7 @@ func Example() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	defer cluster.Close() // the containers would outlive the process
+	defer cluster.Close()
 
 	if err := cluster.Fault(ctx, testcluster.Kill, cluster.Machines[1]); err != nil {
 		log.Print(err)

@@ -21,6 +21,9 @@ type Options struct {
 	Like string
 	// Include lists team files whose topics and users to create. It cannot be combined with Like.
 	Include []string
+	// Reuse takes the running cluster that has the same options, files and build of weir, and leaves it running for 30
+	// idle minutes. Concurrent runs and packages share it. A run that finds it unused resets it to the declared state.
+	Reuse bool
 	// Say receives progress messages, one line per call. If it is nil, they are discarded.
 	Say func(string)
 }

@@ -305,7 +305,7 @@ var managed = map[string]string{
 
 // managedKeyHint returns what to use instead of a managed key, or "" if the key is allowed.
 func managedKeyHint(key string) string {
-	if key == VotersKey {
+	if key == VotersKey || key == "controller.quorum.append.linger.ms" { // the latter only trades latency for throughput
 		return ""
 	}
 	if strings.HasPrefix(key, "controller.quorum.") || strings.HasPrefix(key, "controller.listener.") {

@@ -45,7 +45,13 @@ func measureTestCluster(ctx context.Context, l *lab) (found findings, _ error) {
 		if err := l.compareStarts(ctx, c.Options, ours, floor); err != nil {
 			return found, err
 		}
-		found.rows = append(found.rows, ours, floor)
+		reused, killed := timing("… reused, after 20 topics and 5 groups", 0), timing("… reused, after a killed run", 0)
+		reused.atMost(maxReuseRatio, floor)
+		killed.atMost(maxReuseRatio, floor)
+		if err := l.measureReuse(ctx, c.Options, reused, killed); err != nil {
+			return found, err
+		}
+		found.rows = append(found.rows, ours, reused, killed, floor)
 	}
 	return found, nil
 }

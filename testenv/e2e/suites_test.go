@@ -198,6 +198,10 @@ func TestTestcluster(t *testing.T) {
 	t.Run("OpsTest_FeedsConsumer", testOpsTest_FeedsConsumer)
 	t.Run("OpsTest_FillsCache", testOpsTest_FillsCache)
 	t.Run("OpsTest_SharesEngine", testOpsTest_SharesEngine)
+	t.Run("Testcluster_EndsWithProcess", testTestcluster_EndsWithProcess)
+	t.Run("Reuse_SharesResetsAndReplaces", testReuse_SharesResetsAndReplaces)
+	t.Run("Reuse_ReplacesWhatItCannotReset", testReuse_ReplacesWhatItCannotReset)
+	t.Run("Reuse_NeedsRoute", testReuse_NeedsRoute)
 	t.Run("NoRoute_ExamplesNeedTheirACL", testNoRoute_ExamplesNeedTheirACL)
 	t.Run("NoRoute_StackSurvivesRestarts", testNoRoute_StackSurvivesRestarts)
 }

@@ -147,3 +147,17 @@ func AcquireLease(ctx context.Context, s LeaseSpec, report func(string)) (*Lease
 
 // SweepLeases removes the clusters whose lease has ended, and returns their names.
 func SweepLeases(ctx context.Context) ([]string, error) { return testenv.SweepLeases(ctx) }
+
+// ErrLeaseEnded is returned for a lease that is no longer running.
+var ErrLeaseEnded = testenv.ErrLeaseEnded
+
+// JoinLease holds a running lease that has an idle limit, together with any other holders.
+func JoinLease(ctx context.Context, id, stack string) (*Lease, error) {
+	return testenv.JoinLease(ctx, id, stack)
+}
+
+// CheckLease returns [ErrLeaseEnded] unless a lease is running.
+func CheckLease(ctx context.Context, id string) error { return testenv.CheckLease(ctx, id) }
+
+// RemoveLease removes a lease with its machines and its network, whoever holds it.
+func RemoveLease(ctx context.Context, id string) error { return testenv.RemoveLease(ctx, id) }

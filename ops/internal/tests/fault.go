@@ -9,6 +9,7 @@ import (
 
 	"weir/infra/stack"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/tests/reusable"
 	"weir/provision/message/hint"
 )
 
@@ -23,7 +24,8 @@ func (a commands) faultCommand() *cobra.Command {
   cut    drop all packets to and from the machine
   heal   clear any fault, and start the machine and its services without waiting for them
 
-The machine's data is preserved. Faults can be injected only into containers that weir created.`,
+The machine's data is preserved. Faults can be injected only into containers that weir created.
+A cluster of ops test --reuse refuses a fault while another run holds it, and is not reused afterward.`,
 		Example: `  ops fault kill kafka-2
   ops fault heal kafka-2`,
 		Args: cobra.ExactArgs(2),
@@ -50,6 +52,13 @@ The machine's data is preserved. Faults can be injected only into containers tha
 					"use the tools of the machine's provider, such as docker kill and docker start for a weir:Machine")
 			}
 			if err := a.CheckOwner(c.Context(), cluster.Name); err != nil {
+				return err
+			}
+			project, err := a.Project()
+			if err == nil && args[0] != stack.Heal { // a refusal must leave no run log, which would retire the cluster
+				err = reusable.Dir(project.Root).PrepareFault(c.Context())
+			}
+			if err != nil {
 				return err
 			}
 			return a.LogLocalChange(c.Context(), args[0]+" on "+args[1], func() error { return stack.Fault(c.Context(), cluster.Name, args[1], args[0]) })

@@ -2,8 +2,10 @@ package tests
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -19,6 +21,7 @@ import (
 	"weir/ops/internal/tests/temporary"
 	"weir/ops/internal/ui"
 	"weir/provision/message/hint"
+	"weir/provision/remote/timeout"
 )
 
 // cleanupGrace is how long the command has to clean up after it is interrupted. A second Ctrl-C still reaches
@@ -31,10 +34,11 @@ const signalDelay = 100 * time.Millisecond
 
 func (a commands) testCommand() *cobra.Command {
 	var o keeper.Options
-	var isKeeper bool
+	var isKeeper, list, stop bool
+	var format *app.Format
 	var setupCode uint8
 	c := &cobra.Command{
-		Use:   "test [flags] -- COMMAND...",
+		Use:   "test [flags] [-- COMMAND...]",
 		Short: "Run a command against a temporary Kafka cluster in containers",
 		Long: `Start a Kafka cluster in containers on this host, run a command, and remove the cluster whether or
 not the command succeeds. The exit status is the command's. If the cluster does not start, it
@@ -58,20 +62,33 @@ If users are declared, KAFKA_FIXTURES_USER and KAFKA_FIXTURES_PASSWORD belong to
 administrator, for preparing test data.
 If the command fails, the denied requests are printed with the lines that would allow them.
 
+With --reuse, the cluster stays for 30 idle minutes, and serves every run of this user that has the
+same options, files and build of weir. Concurrent runs share it. A run that finds it unused resets it
+to the declared state. --list shows these clusters, and --stop ends them.
+
+Without a command, the variables are printed as one line of JSON, and the cluster is held until
+standard input is closed.
+
 Ctrl-C interrupts the command. The cluster keeps running until the command has cleaned up.`,
-		Example: `  ops test -- go test ./...
+		Example: `  ops test --reuse -- go test ./...
   ops test --like prod --user shop -- pytest
   ops test --brokers 3 -- sh -c 'ops fault kill kafka-1 && npm test'`,
-		Args: func(c *cobra.Command, args []string) error {
-			if isKeeper {
-				return nil
-			}
-			return app.AtLeast(1)(c, args)
-		},
 		RunE: func(c *cobra.Command, args []string) error {
 			if a.Offline = true; isKeeper {
 				signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // otherwise, writing to a killed caller would end this process
 				return temporary.Serve(c.Context(), a.Console.In, a.Console.Out, a.Routes)
+			}
+			switch {
+			case (list || stop) && len(args) > 0:
+				return exit.Usage(errors.New("--list and --stop take no command"))
+			case list:
+				return a.listReusable(c.Context(), *format)
+			case stop:
+				return a.stopReusable(c.Context())
+			case c.Flags().Changed("output"):
+				return exit.Usage(errors.New("--output requires --list"))
+			case len(args) == 0 && c.ArgsLenAtDash() == 0: // a script's variable may be empty
+				return exit.Usage(errors.New("expected a command after --"))
 			}
 			if c.Flags().Changed("stack") && o.Like != a.Stack {
 				a.Console.Warn("--stack has no effect on a test cluster; to copy that stack's topics, users and ACLs, pass --like " + a.Stack)
@@ -95,20 +112,26 @@ Ctrl-C interrupts the command. The cluster keeps running until the command has c
 	_ = c.Flags().MarkHidden(keeper.Flag)
 	c.Flags().StringToStringVar(&o.Config, "config", nil, "broker settings as `name=value` pairs")
 	c.Flags().BoolVar(&o.ZooKeeper, "zookeeper", false, "use ZooKeeper instead of KRaft (Kafka 3.9 and earlier)")
+	c.Flags().BoolVar(&o.Reuse, "reuse", false, "use the running cluster with the same options, and leave it running")
+	c.Flags().BoolVar(&list, "list", false, "list this user's reusable clusters")
+	c.Flags().BoolVar(&stop, "stop", false, "remove this user's reusable clusters, each once its runs have ended")
+	c.MarkFlagsMutuallyExclusive("list", "stop")
+	format = app.OutputFlag(c)
 	return c
 }
 
 func (a commands) test(ctx context.Context, o keeper.Options, command []string, setupCode exit.Code) error {
-	path, err := exec.LookPath(command[0])
-	if err != nil {
-		return a.setupFailed(exit.Usage(err), setupCode)
+	if len(command) > 0 {
+		if _, err := exec.LookPath(command[0]); err != nil {
+			return a.setupFailed(exit.Usage(err), setupCode)
+		}
 	}
 	self, err := os.Executable()
 	if err != nil {
 		return err
 	}
 	began := time.Now()
-	process, cluster, err := keeper.Start(ctx, self, o, false, "--slow="+a.TimeoutFactor)
+	process, cluster, err := keeper.Start(ctx, self, o, "--slow="+a.TimeoutFactor)
 	if err != nil {
 		return a.setupFailed(err, setupCode)
 	}
@@ -117,11 +140,29 @@ func (a commands) test(ctx context.Context, o keeper.Options, command []string, 
 			a.Console.Warn(fmt.Sprintf("the next run removes the remains of cluster %s: %v", cluster.Name, err))
 		}
 	}()
-	a.Console.Note(fmt.Sprintf("Kafka is ready at %s after %.0f s (machines: %s)", cluster.Bootstrap, time.Since(began).Seconds(), strings.Join(cluster.Machines, ", ")))
-	if err = a.run(ctx, process, path, command, cluster.Environment()); err != nil && ctx.Err() == nil {
+	a.Console.Note(fmt.Sprintf("Kafka is ready at %s after %.1f s (machines: %s)", cluster.Bootstrap, time.Since(began).Seconds(), strings.Join(cluster.Machines, ", ")))
+	if len(command) == 0 {
+		return a.hold(ctx, cluster.Environment())
+	}
+	if err = a.run(ctx, process, command, cluster.Environment()); err != nil && ctx.Err() == nil {
 		fmt.Fprint(a.Console.Err, process.Report(ctx, keeper.Denials))
 	}
 	return err
+}
+
+// hold prints the variables, and returns once the input is closed or ctx is done.
+func (a commands) hold(ctx context.Context, environment []string) error {
+	variables := map[string]string{}
+	for _, pair := range environment {
+		name, value, _ := strings.Cut(pair, "=")
+		variables[name] = value
+	}
+	if err := json.NewEncoder(a.Console.Out).Encode(variables); err != nil {
+		return err
+	}
+	a.Console.Note("holding the cluster until standard input is closed")
+	_, _ = timeout.Bounded(ctx, func() (int64, error) { return io.Copy(io.Discard, a.Console.In) })
+	return nil // an interrupt or a failed read ends the hold too
 }
 
 // setupFailed reports that the cluster did not start. A code of 0 keeps the error's usual exit code.
@@ -135,8 +176,8 @@ func (a commands) setupFailed(err error, code exit.Code) error {
 }
 
 // run runs a command to completion and returns its exit code as an error. Canceling ctx interrupts the command.
-func (a commands) run(ctx context.Context, process *keeper.Process, path string, command, environment []string) error {
-	c := exec.CommandContext(ctx, path, command[1:]...)
+func (a commands) run(ctx context.Context, process *keeper.Process, command, environment []string) error {
+	c := exec.CommandContext(ctx, command[0], command[1:]...)
 	c.Env = append(os.Environ(), environment...)
 	c.Stdin, c.Stdout, c.Stderr = a.Console.In, a.Console.Out, a.Console.Err
 	interrupts := make(chan os.Signal, 1)

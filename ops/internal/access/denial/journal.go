@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -85,7 +84,7 @@ func Read(ctx context.Context, on remote.Runner, units []string) (Log, error) {
 }
 
 // entryPattern matches the journal's prefix, and the message of StandardAuthorizer or of ZooKeeper mode's AclAuthorizer.
-var entryPattern = regexp.MustCompile(`^(\d{1,10})\.\d+ \S+ \S+: \[[^\]]+\] INFO Principal = User:(.+?) is Denied [oO]peration = (\w+) from host = (\S+) ` +
+var entryPattern = regexp.MustCompile(`^(\d{1,10}\.\d{1,9}) \S+ \S+: \[[^\]]+\] INFO Principal = User:(.+?) is Denied [oO]peration = (\w+) from host = (\S+) ` +
 	`on resource = (\w+):LITERAL:(.*) for request = (\w+) with resourceRefCount = \d+.* \(` + regexp.QuoteMeta(Logger) + `\)$`)
 
 func parse(line string) (Entry, bool) {
@@ -93,12 +92,13 @@ func parse(line string) (Entry, bool) {
 	if m == nil {
 		return Entry{}, false
 	}
-	seconds, _ := strconv.ParseInt(m[1], 10, 64) // the pattern limits the digits
+	sinceEpoch, _ := time.ParseDuration(m[1] + "s") // it overflows in 2262
 	request := access.ACL{
 		Operation: known(m[3], access.Operations()...), Host: m[4],
 		Resource: known(m[5], access.Topic, access.Group, access.Cluster, access.TransactionalID, "delegationToken", "user"), Name: m[6],
 	}
-	return Entry{time.Unix(seconds, 0).UTC(), m[2], request, m[7]}, request.Operation != "" && request.Resource != ""
+	at := time.Unix(0, 0).Add(sinceEpoch).UTC()
+	return Entry{at, m[2], request, m[7]}, request.Operation != "" && request.Resource != ""
 }
 
 // known returns the name that a word such as DESCRIBE_CONFIGS represents, or "".

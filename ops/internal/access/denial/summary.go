@@ -55,7 +55,7 @@ func Summarize(entries []Entry, bindings []acl.Binding, users []inventory.User) 
 		}
 		d := &all[index[key]]
 		if d.Count++; e.Time.After(d.Last) {
-			d.Last = e.Time
+			d.Last = e.Time.Truncate(time.Second)
 		}
 	}
 	slices.SortFunc(all, func(a, b Denial) int {

@@ -26,7 +26,7 @@ type Process struct {
 }
 
 // Start runs the program ops as a keeper, and waits for its cluster. Canceling ctx interrupts only the start.
-func Start(ctx context.Context, ops string, o Options, outlives bool, flags ...string) (*Process, Cluster, error) {
+func Start(ctx context.Context, ops string, o Options, flags ...string) (*Process, Cluster, error) {
 	if err := disableTestCache(); err != nil {
 		return nil, Cluster{}, err
 	}
@@ -34,7 +34,7 @@ func Start(ctx context.Context, ops string, o Options, outlives bool, flags ...s
 	if err := p.launch(); err != nil {
 		return nil, Cluster{}, err
 	}
-	p.send(Request{Options: o, Outlives: outlives})
+	p.send(Request{Options: o})
 	stop := context.AfterFunc(ctx, func() { p.send(Request{Action: Close}) })
 	started, err := p.receive()
 	if !stop() {
@@ -120,6 +120,18 @@ func (p *Process) Fault(ctx context.Context, fault, machine string) error {
 	return err
 }
 
+// CreateTopic creates a topic, and waits for its leaders.
+func (p *Process) CreateTopic(ctx context.Context, t Topic) error {
+	_, err := p.call(ctx, Request{Action: Create, Topic: &t})
+	return err
+}
+
+// Logs returns up to the given number of each broker's latest log lines.
+func (p *Process) Logs(ctx context.Context, lines int) (string, error) {
+	r, err := p.call(ctx, Request{Action: Logs, Lines: lines})
+	return r.Report, err
+}
+
 // Supervise names the process to kill if the caller exits without Close, or none if pid is 0.
 func (p *Process) Supervise(pid int) {
 	_, _ = p.call(context.Background(), Request{Action: Supervise, PID: pid}) // Close reports a keeper that has exited
@@ -134,5 +146,5 @@ func (p *Process) Report(ctx context.Context, action string) string {
 	return r.Report
 }
 
-// Close removes the cluster, and waits for the keeper to exit.
+// Close removes the cluster unless it is reusable, and waits for the keeper to exit.
 func (p *Process) Close() error { return p.close() }

@@ -1,6 +1,7 @@
 // Package keeper controls the process that owns a test cluster, `ops test --keeper`. The two exchange JSON over that process's
 // standard input and output. The keeper has its own session, so it survives a kill of its caller's process group, and then
 // removes the cluster when its input ends. If the keeper is killed too, the cluster's lease ends, which stops the machines.
+// A reusable cluster has one keeper for each run, and remains for the next run.
 //
 // Package testcluster can come from another release than ops, so fields are only ever added. This package must import only the
 // standard library of Go 1.21, because users' tests compile it.
@@ -21,6 +22,7 @@ type Options struct {
 	Config    map[string]string
 	Like      string
 	Include   []string
+	Reuse     bool         `json:",omitempty"`
 	Say       func(string) `json:"-"`
 }
 
@@ -30,6 +32,7 @@ const (
 	Logs      = "logs"
 	Denials   = "denials"
 	Supervise = "supervise"
+	Create    = "create"
 	// Close also interrupts the start.
 	Close = "close"
 )
@@ -37,10 +40,20 @@ const (
 // Request is a message to a keeper. The first one has Options, and each later one an Action.
 type Request struct {
 	Options Options `json:",omitzero"`
-	// Outlives keeps the cluster if the input ends without Close.
+	// Outlives is ignored. Earlier releases of testcluster send it, and a keeper rejects unknown fields.
 	Outlives               bool   `json:",omitempty"`
 	Action, Fault, Machine string `json:",omitempty"`
 	PID                    int    `json:",omitempty"`
+	// Lines limits the Logs of each broker. The default suits the report of a failed test.
+	Lines int    `json:",omitempty"`
+	Topic *Topic `json:",omitempty"`
+}
+
+// Topic describes the topic to Create.
+type Topic struct {
+	Name       string
+	Partitions int32
+	Config     map[string]string
 }
 
 // Response is a keeper's response to a request, or a Note that precedes it.

@@ -90,10 +90,10 @@ func makeReadable(path string, entry fs.DirEntry, err error) error {
 }
 
 // variables returns the value of keeper.Cluster.Variables.
-func (c *cluster) variables(ctx context.Context, fixtures string) []string {
+func (c *cluster) variables(goFlags, fixtures string) []string {
 	all := []string{
 		"KAFKA_DOCKER_NETWORK=" + c.slot.lease.Network, "KAFKA_DOCKER_BOOTSTRAP_SERVERS=" + strings.Join(networkBootstrap(c.inventory), ","),
-		"GOFLAGS=" + uncachedGoFlags(ctx),
+		"GOFLAGS=" + goFlags,
 	}
 	if tls := c.inventory.Kafka.TLS; tls != nil {
 		all = append(all, "KAFKA_CA_PEM="+tls.Authority)

@@ -10,6 +10,7 @@ import (
 
 	"weir/infra/stack"
 	"weir/ops/internal/drive"
+	"weir/ops/internal/opsconn"
 	"weir/ops/internal/subnet"
 	"weir/ops/internal/tests/keeper"
 	"weir/provision/inventory"
@@ -21,46 +22,110 @@ import (
 type cluster struct {
 	keeper.Cluster
 	slot      slot
-	directory *os.File
 	command   int // the ID of the supervised process, or 0
 	inventory inventory.Cluster
+	// since is when this run joined a running cluster, or zero.
+	since time.Time
+	// session is opened for the first topic.
+	session *opsconn.Session
+	// end gives up the cluster, whose lease is nil if its start failed early.
+	end func(context.Context, *stack.Lease) error
+}
+
+// setup holds everything that a start needs.
+type setup struct {
+	declaration
+	// Say reports progress, and trials is true if Kafka may reject the settings.
+	Say    func(string)
+	trials bool
+	routes func() (subnet.Routing, error)
+	fetch  func() (release.Pack, error)
 }
 
 // progressInterval is longer than the start of one broker with warm caches.
 const progressInterval = 20 * time.Second
 
 // start leaves nothing behind if it fails.
-func start(ctx context.Context, first keeper.Request, routes func() (subnet.Routing, error)) (c cluster, err error) {
-	o := first.Options
-	d, err := declare(ctx, o)
-	if err != nil {
-		return c, err
-	}
-	if c.directory, err = newDirectory(); err != nil {
+func start(ctx context.Context, o keeper.Options, routes func() (subnet.Routing, error)) (c cluster, err error) {
+	s := setup{Say: o.Say, trials: len(o.Config) > 0, routes: routes}
+	if s.declaration, err = declare(ctx, o); err != nil {
 		return c, err
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go reportProgress(ctx, o.Say)
-	fetch := sync.OnceValues(func() (release.Pack, error) { return fetchKafka(ctx, d.Kafka.Version, o.Say) })
-	go fetch() // the first lease has to build the image
-	if c.slot, err = reserve(ctx, routes, c.directory.Name(), first); err != nil {
-		return c, errors.Join(err, removeDirectory(c.directory))
-	}
-	c.Name, c.Dir, c.User, c.Sources = c.slot.name, c.directory.Name(), d.user, d.sources
-	c.slot.reconnectCompose(ctx, o.Say)
-	pack, err := fetch()
-	if err == nil {
-		err = c.slot.loadCache(ctx, d.Kafka.Version, pack)
-	}
-	if err == nil {
-		err = c.create(ctx, d, o)
+	s.fetch = sync.OnceValues(func() (release.Pack, error) { return fetchKafka(ctx, s.Kafka.Version, o.Say) })
+	goFlags := make(chan string, 1)
+	go func() { goFlags <- uncachedGoFlags(ctx) }()
+	if o.Reuse {
+		err = c.reuseIfPossible(ctx, s)
+	} else {
+		err = c.launchPrivate(ctx, s)
 	}
 	if err != nil {
-		return c, errors.Join(err, c.remove(ctx))
+		return c, err
 	}
-	c.slot.saveCache(ctx, d.Kafka.Version, o.Say)
+	c.Sources, c.Variables = s.sources, c.variables(<-goFlags, s.fixtures)
 	return c, nil
+}
+
+func (c *cluster) reuseIfPossible(ctx context.Context, s setup) error {
+	engine, err := stack.DescribeEngine(ctx)
+	if err != nil {
+		return err
+	}
+	if reason := whyPrivate(engine, s.declaration); reason != "" {
+		s.Say("starting a private cluster instead of a reusable one, because " + reason)
+		return c.launchPrivate(ctx, s)
+	}
+	return c.reuse(ctx, s, engine.ID)
+}
+
+func (c *cluster) launchPrivate(ctx context.Context, s setup) error {
+	dir, err := newDirectory()
+	if err != nil {
+		return err
+	}
+	c.end = func(ctx context.Context, lease *stack.Lease) (err error) {
+		if lease != nil {
+			err = lease.Release(ctx)
+		}
+		return errors.Join(err, removeDirectory(dir))
+	}
+	if err = c.lease(ctx, s, stack.LeaseSpec{Project: dir.Name()}); err == nil {
+		err = c.install(ctx, s)
+	}
+	if err != nil {
+		return errors.Join(err, c.remove(ctx))
+	}
+	return nil
+}
+
+// lease reserves a slot for the project in spec.
+func (c *cluster) lease(ctx context.Context, s setup, spec stack.LeaseSpec) error {
+	go s.fetch() // the first lease has to build the image
+	reserved, err := reserve(ctx, s, spec)
+	if err != nil {
+		return err
+	}
+	c.slot, c.Name, c.Dir, c.User = reserved, reserved.name, spec.Project, s.user
+	return nil
+}
+
+func (c *cluster) install(ctx context.Context, s setup) error {
+	c.slot.reconnectCompose(ctx, s.Say)
+	pack, err := s.fetch()
+	if err == nil {
+		err = c.slot.loadCache(ctx, s.Kafka.Version, pack)
+	}
+	if err == nil {
+		err = c.create(ctx, s)
+	}
+	if err != nil {
+		return err
+	}
+	c.slot.saveCache(ctx, s.Kafka.Version, s.Say)
+	return nil
 }
 
 func reportProgress(ctx context.Context, say func(string)) {
@@ -76,16 +141,18 @@ func reportProgress(ctx context.Context, say func(string)) {
 
 // remove continues after an interrupt.
 func (c *cluster) remove(ctx context.Context) error {
-	return errors.Join(c.slot.lease.Release(ctx), removeDirectory(c.directory))
+	if c.session != nil {
+		_ = c.session.Close() // it has nothing to flush
+	}
+	return c.end(ctx, c.slot.lease)
 }
 
-// abandon leaves the cluster running until the next run removes it.
-func (c *cluster) abandon(ctx context.Context) error {
-	return errors.Join(c.directory.Close(), c.slot.lease.Abandon(ctx))
+func (c *cluster) connect(ctx context.Context) (*opsconn.Session, error) {
+	return opsconn.Open(ctx, c.inventory, opsconn.Options{Container: stack.ContainerState})
 }
 
-func (c *cluster) create(ctx context.Context, d declaration, o keeper.Options) error {
-	text, err := d.file(c.slot)
+func (c *cluster) create(ctx context.Context, o setup) error {
+	text, err := o.file(c.slot)
 	if err != nil {
 		return err
 	}
@@ -101,7 +168,7 @@ func (c *cluster) create(ctx context.Context, d declaration, o keeper.Options) e
 		return err
 	}
 	s = s.With(func(run *drive.Options) {
-		run.TimeoutFactor, run.SkipTrials = timeout.Factor(ctx), len(o.Config) == 0 // a trial explains a rejected setting best
+		run.TimeoutFactor, run.SkipTrials = timeout.Factor(ctx), !o.trials // a trial explains a rejected setting best
 	})
 	if _, err := s.Up(ctx, nil); err != nil {
 		return err
@@ -119,6 +186,5 @@ func (c *cluster) create(ctx context.Context, d declaration, o keeper.Options) e
 	if err := c.writeClientFiles(logins); err != nil {
 		return err
 	}
-	c.Variables = c.variables(ctx, d.fixtures)
 	return c.allowMounts()
 }

@@ -108,8 +108,8 @@ func complete(o *keeper.Options) error {
 	return nil
 }
 
-// small returns a cluster that starts quickly. Topics are created automatically, as is Kafka's default, and new
-// consumer groups have no initial rebalance delay.
+// small returns a cluster that starts quickly. Topics are created automatically, as is Kafka's default, and
+// neither new consumer groups nor changes of the metadata are delayed.
 func small(o keeper.Options) declaration {
 	d, java := declaration{brokers: o.Brokers, user: o.User}, "-XX:+UseSerialGC -XX:TieredStopAtLevel=1"
 	if archive := classArchive(o.Version); archive != "" {
@@ -119,6 +119,7 @@ func small(o keeper.Options) declaration {
 	d.Kafka = &stack.Kafka{Version: o.Version, Mode: string(kafka.KRaft), Receipt: new(false), Heap: "384m", JVMOptions: java, Config: stack.Settings{
 		"auto.create.topics.enable": "true", "group.initial.rebalance.delay.ms": "0", "log.cleaner.dedupe.buffer.size": "4194304",
 		"offsets.topic.num.partitions": "3", "transaction.state.log.num.partitions": "3", "share.coordinator.state.topic.num.partitions": "3",
+		"controller.quorum.append.linger.ms": "0",
 	}}
 	maps.DeleteFunc(d.Kafka.Config, func(key, _ string) bool { return !configdef.Of(o.Version).Defines(configdef.Broker, key) })
 	if o.ZooKeeper {

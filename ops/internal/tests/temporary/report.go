@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"weir/infra/stack"
 	"weir/ops/internal/access/acl"
 	"weir/ops/internal/access/denial"
 	"weir/ops/internal/machines/logs"
@@ -21,9 +20,12 @@ import (
 // logLines is the number of lines that a report shows for each broker.
 const logLines = 30
 
+// reporter writes text about some machines.
+type reporter func(ctx context.Context, out *strings.Builder, s *opsconn.Session, machines []string)
+
 // report returns the text that write produces about the cluster's machines.
-func (c *cluster) report(ctx context.Context, write func(context.Context, *strings.Builder, *opsconn.Session, []string)) (string, error) {
-	s, err := opsconn.Open(ctx, c.inventory, opsconn.Options{Container: stack.ContainerState})
+func (c *cluster) report(ctx context.Context, write reporter) (string, error) {
+	s, err := c.connect(ctx)
 	if err != nil {
 		return "", err
 	}
@@ -33,13 +35,24 @@ func (c *cluster) report(ctx context.Context, write func(context.Context, *strin
 	return out.String(), nil
 }
 
-func brokerLogs(ctx context.Context, out *strings.Builder, s *opsconn.Session, machines []string) {
-	entries, _, failed := logs.Read(ctx, s, logs.Query{Machines: machines, Lines: logLines, Units: func(string) []string { return []string{kafka.Unit} }})
-	for _, e := range entries {
-		fmt.Fprintf(out, "%s: %s\n", e.Machine, remote.Plain(e.Message))
+// latest selects the brokers' latest lines during this run. The machines are containers, and share this host's clock.
+func (c *cluster) latest(lines int) logs.Query {
+	q := logs.Query{Machines: c.Machines, Lines: lines, Units: func(string) []string { return []string{kafka.Unit} }}
+	if !c.since.IsZero() {
+		q.Since = fmt.Sprintf("@%d.%06d", c.since.Unix(), c.since.Nanosecond()/1000)
 	}
-	for _, f := range failed {
-		fmt.Fprintf(out, "%s: the log is unavailable: %s\n", f.Machine, remote.Reason(f.Err))
+	return q
+}
+
+func (c *cluster) brokerLogs(lines int) reporter {
+	return func(ctx context.Context, out *strings.Builder, s *opsconn.Session, _ []string) {
+		entries, _, failed := logs.Read(ctx, s, c.latest(lines))
+		for _, e := range entries {
+			fmt.Fprintf(out, "%s: %s\n", e.Machine, remote.Plain(e.Message))
+		}
+		for _, f := range failed {
+			fmt.Fprintf(out, "%s: the log is unavailable: %s\n", f.Machine, remote.Reason(f.Err))
+		}
 	}
 }
 
@@ -55,6 +68,7 @@ func (c *cluster) deniedRequests(ctx context.Context, out *strings.Builder, s *o
 			fmt.Fprintf(out, "%s: its denied requests are unknown: %s\n", machines[i], remote.Reason(errs[i]))
 		}
 	}
+	entries = slices.DeleteFunc(entries, func(e denial.Entry) bool { return e.Time.Before(c.since) })
 	var bindings []acl.Binding
 	for _, u := range s.Cluster.Users {
 		for _, a := range u.ACLs {
@@ -63,7 +77,7 @@ func (c *cluster) deniedRequests(ctx context.Context, out *strings.Builder, s *o
 	}
 	denials, omitted := denial.Summarize(entries, bindings, s.Cluster.Users)
 	writeDenials(out, denials, omitted, s.Cluster.Topics)
-	failedLogins(ctx, out, s, machines)
+	c.failedLogins(ctx, out, s)
 	for _, u := range s.Cluster.Users {
 		if u.Name == c.User && !slices.ContainsFunc(u.ACLs, allowsProducerID) {
 			fmt.Fprintf(out, "only if a producer failed with CLUSTER_AUTHORIZATION_FAILED, which Kafka does not log: "+
@@ -75,8 +89,8 @@ func (c *cluster) deniedRequests(ctx context.Context, out *strings.Builder, s *o
 // loginLines is the number of each broker's latest lines that are searched for a failed login.
 const loginLines = 200
 
-func failedLogins(ctx context.Context, out *strings.Builder, s *opsconn.Session, machines []string) {
-	entries, _, _ := logs.Read(ctx, s, logs.Query{Machines: machines, Lines: loginLines, Units: func(string) []string { return []string{kafka.Unit} }})
+func (c *cluster) failedLogins(ctx context.Context, out *strings.Builder, s *opsconn.Session) {
+	entries, _, _ := logs.Read(ctx, s, c.latest(loginLines))
 	for _, e := range entries {
 		if strings.Contains(e.Message, "Failed authentication") && strings.Contains(e.Message, "invalid credentials") {
 			fmt.Fprintf(out, "%s refused a login; check the password, and that any librdkafka is 2.6.1 or newer (docs/clients.md#kcat-and-older-librdkafka-clients)\n", e.Machine)

@@ -11,7 +11,6 @@ import (
 
 	"weir/infra/stack"
 	"weir/ops/internal/subnet"
-	"weir/ops/internal/tests/keeper"
 	"weir/provision/message/hint"
 	"weir/provision/release"
 )
@@ -33,14 +32,16 @@ type slot struct {
 	lease    *stack.Lease
 }
 
-// reserve leases the first free slot for the project in dir, after it has removed the clusters that have no keeper.
-func reserve(ctx context.Context, routes func() (subnet.Routing, error), dir string, first keeper.Request) (slot, error) {
-	say := first.Options.Say
+// reserve leases the first free slot for the project in spec, after it has removed the clusters that have ended.
+func reserve(ctx context.Context, o setup, spec stack.LeaseSpec) (slot, error) {
+	say := o.Say
+	_, reusableErr := List(ctx)
 	removed, sweepErr := stack.SweepLeases(ctx)
+	sweepErr = cmp.Or(sweepErr, reusableErr)
 	for _, name := range removed {
 		say("removed cluster " + name + ", which an earlier run had left")
 	}
-	r, err := routes()
+	r, err := o.routes()
 	if err = cmp.Or(err, r.EngineErr); err != nil {
 		return slot{}, err
 	}
@@ -48,7 +49,7 @@ func reserve(ctx context.Context, routes func() (subnet.Routing, error), dir str
 		say("cannot remove an earlier run's cluster: " + sweepErr.Error())
 	}
 	r.InterfaceAddrs = nil // every existing container network belongs to something else
-	spec := stack.LeaseSpec{Project: dir, Shared: release.Shared(), Outlives: first.Outlives}
+	spec.Shared = release.Shared()
 	for number := firstNumber; number <= lastNumber; number++ {
 		s := slot{name: fmt.Sprint(namePrefix, number), subnet: netip.MustParsePrefix(fmt.Sprintf("172.30.%d.0/24", number))}
 		if err = s.occupy(ctx, r, spec, say); !inUse(err) {

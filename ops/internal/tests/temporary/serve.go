@@ -3,6 +3,7 @@
 package temporary
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -14,6 +15,7 @@ import (
 	"weir/infra/stack"
 	"weir/ops/internal/subnet"
 	"weir/ops/internal/tests/keeper"
+	"weir/ops/internal/tests/reusable"
 	"weir/provision/message/hint"
 	"weir/provision/remote/timeout"
 )
@@ -38,7 +40,7 @@ func Serve(process context.Context, in io.Reader, out io.Writer, routes func() (
 		}
 	}
 	ctx, requests := receive(process, decoder)
-	c, err := start(ctx, first, routes)
+	c, err := start(ctx, first.Options, routes)
 	if respond(keeper.Response{Cluster: c.Cluster}, err); err != nil {
 		return nil
 	}
@@ -51,9 +53,7 @@ func Serve(process context.Context, in io.Reader, out io.Writer, routes func() (
 		}
 	}
 	if errors.Is(context.Cause(ctx), errCallerExited) {
-		if killCommand(c.command); first.Outlives {
-			return c.abandon(process)
-		}
+		killCommand(c.command)
 	}
 	respond(keeper.Response{}, c.remove(ctx))
 	return nil
@@ -96,14 +96,25 @@ func (c *cluster) perform(ctx context.Context, r keeper.Request) (string, error)
 	defer cancel()
 	switch r.Action {
 	case keeper.Fault:
-		return "", stack.Fault(ctx, c.Name, r.Machine, r.Fault)
+		return "", c.fault(ctx, r.Machine, r.Fault)
+	case keeper.Create:
+		return "", c.createTopic(ctx, *cmp.Or(r.Topic, new(keeper.Topic)))
 	case keeper.Supervise:
 		c.command = r.PID
 		return "", nil
 	case keeper.Logs:
-		return c.report(ctx, brokerLogs)
+		return c.report(ctx, c.brokerLogs(cmp.Or(r.Lines, logLines)))
 	case keeper.Denials:
 		return c.report(ctx, c.deniedRequests)
 	}
 	return "", fmt.Errorf("unknown action %q", r.Action)
+}
+
+func (c *cluster) fault(ctx context.Context, machine, fault string) error {
+	if fault != stack.Heal {
+		if err := reusable.Dir(c.Dir).PrepareFault(ctx); err != nil {
+			return err
+		}
+	}
+	return stack.Fault(ctx, c.Name, machine, fault)
 }
