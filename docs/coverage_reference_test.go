@@ -99,7 +99,7 @@ var coverage = []struct{ feature, tests string }{
 	{"The demo's calculator under faults", "Calculator_CountsExactlyOnceAcrossKills, TestCalculator_ExactlyOnceUnderRandomFaults_Soak, TestCalculator_RebuildRestoresHealth_Soak"},
 	{"Ranking a real site, and recovering its totals", "TestSite_FollowsManual_Soak, TestSite_TotalsSurviveLostMachine_Soak, TestCalculator_ResumesFromSnapshots_Soak, TestCalculator_KeepsTotalsAcrossBreaks_Soak"},
 	{"`ops test`", "NoRoute_CopyEnforcesACLs, OpsTest_RemovesClusterAfterKill, OpsTest_RunsInParallel, OpsTest_FeedsConsumer, OpsTest_ServesContainers"},
-	{"Reusable test clusters", "Reuse_SharesResetsAndReplaces, Reuse_ReplacesWhatItCannotReset, Reuse_NeedsRoute, " +
+	{"Reusable test clusters", "Reuse_SharesResetsAndReplaces, Reuse_ReplacesChangedMachines, Reuse_NeedsRoute, " +
 		"TestReuse_LooksNew_Soak, TestReuse_RestartRevivesNoSetting_Soak, TestReuse_ServesPytestAndJUnit_Soak"},
 	{"`ops test` in CI jobs", "OpsTest_RunsInCIJobs, OpsTest_FillsCache, OpsTest_SharesEngine"},
 	{"Containers without a route to their addresses", "NoRoute_CopyEnforcesACLs, NoRoute_ExamplesNeedTheirACL, NoRoute_StackSurvivesRestarts"},

@@ -77,7 +77,7 @@ func (e *engine) checkLease(ctx context.Context, id string) error {
 	return nil
 }
 
-// RemoveLease removes a lease with its machines and its network, whoever holds it, and even if ctx is done.
+// RemoveLease removes a lease with its machines and its network, even if it is held or ctx is done.
 func RemoveLease(ctx context.Context, id string) error {
 	ctx = context.WithoutCancel(ctx)
 	e, err := open(ctx)

@@ -200,7 +200,7 @@ func TestTestcluster(t *testing.T) {
 	t.Run("OpsTest_SharesEngine", testOpsTest_SharesEngine)
 	t.Run("Testcluster_EndsWithProcess", testTestcluster_EndsWithProcess)
 	t.Run("Reuse_SharesResetsAndReplaces", testReuse_SharesResetsAndReplaces)
-	t.Run("Reuse_ReplacesWhatItCannotReset", testReuse_ReplacesWhatItCannotReset)
+	t.Run("Reuse_ReplacesChangedMachines", testReuse_ReplacesChangedMachines)
 	t.Run("Reuse_NeedsRoute", testReuse_NeedsRoute)
 	t.Run("NoRoute_ExamplesNeedTheirACL", testNoRoute_ExamplesNeedTheirACL)
 	t.Run("NoRoute_StackSurvivesRestarts", testNoRoute_StackSurvivesRestarts)

@@ -21,7 +21,7 @@ import (
 //go:embed testdata/views.sh
 var viewsScript string
 
-// Each run makes random changes, and the next one must see what the first one saw.
+// Each run makes random changes, and the next one must see the same cluster as the first one.
 func TestReuse_LooksNew_Soak(t *testing.T) {
 	rounds, seed := envInt(t, "WEIR_SOAK_ROUNDS", 3), uint64(envInt(t, "WEIR_SOAK_SEED", int(time.Now().Unix())))
 	t.Logf("WEIR_SOAK_SEED=%d", seed)

@@ -178,7 +178,7 @@ func testReuse_SharesResetsAndReplaces(t *testing.T) {
 	wantAll(t, g.must(t, 0, "ops test --list -o json"), "[]")
 }
 
-func testReuse_ReplacesWhatItCannotReset(t *testing.T) {
+func testReuse_ReplacesChangedMachines(t *testing.T) {
 	g := newReuser(t)
 	g.must(t, 0, "ops test --reuse -- ops topic create orders --yes")
 	wantNone(t, g.must(t, 0, "ops test --reuse -- sh -c 'ops topic list && ops exec --root -- touch /left'"),

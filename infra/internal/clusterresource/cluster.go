@@ -47,7 +47,7 @@ type Env struct {
 	Render func(string) string
 	// UseSSHConfig receives the path of ssh.config, if the children need a ProxyCommand.
 	UseSSHConfig func(file string) error
-	// Repair accepts unsafe inputs, because a repair applies only those that are already deployed.
+	// Repair accepts unsafe inputs, because a repair applies only the deployed inputs.
 	Repair bool
 }
 

@@ -159,5 +159,5 @@ func JoinLease(ctx context.Context, id, stack string) (*Lease, error) {
 // CheckLease returns [ErrLeaseEnded] unless a lease is running.
 func CheckLease(ctx context.Context, id string) error { return testenv.CheckLease(ctx, id) }
 
-// RemoveLease removes a lease with its machines and its network, whoever holds it.
+// RemoveLease removes a lease with its machines and its network, even if it is held.
 func RemoveLease(ctx context.Context, id string) error { return testenv.RemoveLease(ctx, id) }

@@ -114,7 +114,7 @@ Ctrl-C interrupts the command. The cluster keeps running until the command has c
 	c.Flags().BoolVar(&o.ZooKeeper, "zookeeper", false, "use ZooKeeper instead of KRaft (Kafka 3.9 and earlier)")
 	c.Flags().BoolVar(&o.Reuse, "reuse", false, "use the running cluster with the same options, and leave it running")
 	c.Flags().BoolVar(&list, "list", false, "list this user's reusable clusters")
-	c.Flags().BoolVar(&stop, "stop", false, "remove this user's reusable clusters, each once its runs have ended")
+	c.Flags().BoolVar(&stop, "stop", false, "remove this user's reusable clusters, each after its current runs")
 	c.MarkFlagsMutuallyExclusive("list", "stop")
 	format = app.OutputFlag(c)
 	return c

@@ -23,7 +23,7 @@ type view struct {
 	Users map[credential]int32
 	// Coordinated names the groups and transactions, which end with the internal topics.
 	Coordinated map[string]bool
-	// Fixed holds what a reset does not restore, by its description.
+	// Fixed holds the properties that a reset does not restore, by its description.
 	Fixed   map[string]string
 	Loggers map[string]string
 }

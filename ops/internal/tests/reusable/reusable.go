@@ -1,8 +1,8 @@
 // Package reusable keeps the project directories of a user's reusable test clusters, and knows which runs hold them. It
 // uses file locks, so a killed run holds nothing, and no process has to stay behind.
 //
-// A key stands for everything that two runs must agree on. At most one cluster of a key accepts runs. The others are
-// retired, and are removed once their last run has ended.
+// A key represents everything that two runs must agree on. At most one cluster of a key accepts runs. The others are
+// retired, and are removed when their last run exits.
 package reusable
 
 import (

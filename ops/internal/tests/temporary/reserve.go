@@ -32,7 +32,7 @@ type slot struct {
 	lease    *stack.Lease
 }
 
-// reserve leases the first free slot for the project in spec, after it has removed the clusters that have ended.
+// reserve leases the first free slot for the project in spec, after it has removed the expired clusters.
 func reserve(ctx context.Context, o setup, spec stack.LeaseSpec) (slot, error) {
 	say := o.Say
 	_, reusableErr := List(ctx)

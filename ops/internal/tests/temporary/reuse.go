@@ -143,7 +143,7 @@ func (c *cluster) reset(ctx context.Context, baseline []byte, say func(string)) 
 		return err
 	}
 	defer s.Close()
-	// An application that an earlier run has left behind would go on writing.
+	// An application that an earlier run has left behind would continue to write.
 	if err := c.slot.lease.DisconnectOthers(ctx, c.Machines); err != nil {
 		return err
 	}

@@ -39,7 +39,7 @@ func (d declaration) describe() Reusable {
 	return r
 }
 
-// List returns this user's reusable clusters on the engine, sorted by name. It first removes those that have ended.
+// List returns this user's reusable clusters on the engine, sorted by name. It first removes the expired ones.
 func List(ctx context.Context) ([]Reusable, error) {
 	all := []Reusable{}
 	err := visitReusable(ctx, func(_ reusable.Dir, r Reusable) error {
@@ -52,7 +52,7 @@ func List(ctx context.Context) ([]Reusable, error) {
 
 func byName(a, b Reusable) int { return strings.Compare(a.Name, b.Name) }
 
-// Stop retires the clusters that [List] returns, and removes those that no run holds. It waits for a cluster that is
+// Stop retires the clusters that [List] returns, and removes the unused ones. It waits for a cluster that is
 // starting. In the result, Runs is 0 for the removed ones.
 func Stop(ctx context.Context) (all []Reusable, err error) {
 	err = visitReusable(ctx, func(dir reusable.Dir, r Reusable) error {
@@ -91,7 +91,7 @@ func visitReusable(ctx context.Context, visit func(reusable.Dir, Reusable) error
 	return err
 }
 
-// sweepReusable removes the remains of the reusable clusters that have ended. It skips those that a run is joining.
+// sweepReusable removes the remains of expired reusable clusters. It skips a cluster that a run is joining.
 func sweepReusable(ctx context.Context, engine string) error {
 	dirs, err := reusable.All("")
 	for _, dir := range dirs {
