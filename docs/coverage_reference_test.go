@@ -67,7 +67,7 @@ var coverage = []struct{ feature, tests string }{
 	{"Full disks", "TestFullDisk, TestFullDisks_Soak"},
 	{"A boot with damaged brokers", "Readme_PulumiUp, TestBoot_ZooKeeper_Soak, TestBoot_KRaft3_Soak, TestBoot_Secured_Soak, TestBoot_ZooKeeperWaits_Soak, TestBoot_KRaftWaits_Soak"},
 	{"Saved records of a returning replica", "TestBoot_SavesRecords_ZooKeeper_Soak, " +
-		"TestBoot_SavesRecords_Secured_Soak"},
+		"TestBoot_SavesRecords_Secured_Soak, TestBoot_SavesRecords_OfflinePartition_Soak"},
 	{"The start check, compared with plain Kafka", "TestBootDifferential_ZooKeeper_Soak, " +
 		"TestBootDifferential_Combined_Soak, TestBootDifferential_Dedicated_Soak"},
 	{"Power failures", "PowerFailure_NothingIsLostSilently, TestPowerFailure_NoSilentDataLossInAnyRestartOrder_Soak"},

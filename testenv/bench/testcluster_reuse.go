@@ -33,7 +33,7 @@ func (l *lab) measureReuse(ctx context.Context, o testcluster.Options, closed, k
 	defer func() { // a fault ends only this cluster, unlike ops test --stop
 		err = errors.Join(err, c.Fault(context.WithoutCancel(ctx), testcluster.Kill, c.Machines[0]), c.Close())
 	}()
-	for _, into := range slices.Repeat([]*measurement{closed, killed}, numRuns) {
+	for _, into := range slices.Repeat([]*measurement{closed, killed}, int(numRuns)) {
 		if err := leaveTopicsAndGroups(ctx, c, into == killed); err != nil {
 			return err
 		}

@@ -19,6 +19,8 @@ const (
 	// fillLogDir moves the log directory to a small file system, and leaves no room on it.
 	fillLogDir = `cp -a ` + brokerDir + ` /root/logs; mount -t tmpfs -o size=128m,mode=750 none ` + brokerDir + `
 cp -a /root/logs/. ` + brokerDir + `; ! cat /dev/zero >` + brokerDir + `/ballast`
+	// skipWait follows a damage, and hides it from the start check, as if its wait had timed out.
+	skipWait = `; sed -i -E "s/^($topic [0-9]+) [0-9]+$/\1 0/" replication-offset-checkpoint`
 )
 
 func TestBoot_SavesRecords_ZooKeeper_Soak(t *testing.T) {
@@ -31,6 +33,41 @@ func TestBoot_SavesRecords_Secured_Soak(t *testing.T) {
 	newBootClusterFrom(t, l, "").savesRecords(t)
 }
 
+// The partitions wait for the last broker, which is their only eligible replica. Unless it has stopped cleanly, Kafka
+// then elects the last known leader, whose log is short.
+func TestBoot_SavesRecords_OfflinePartition_Soak(t *testing.T) {
+	const stop, unclean = "systemctl stop " + kafkaUnit, "; rm .kafka_cleanshutdown"
+	c := newBootClusterFrom(t, layout{keys: newestKafka}.with(dedicatedControllers), "")
+	for _, shutdown := range []struct {
+		name, script string
+		files        int
+	}{{"clean", stop, 0}, {"unclean", stop + unclean, 3}} {
+		step(t, shutdown.name, func(t *testing.T) {
+			o, late := c.newOutage(t, 3), c.machine(3)
+			o.in(t, c.machine(1), stop+unclean+"; "+shortSegments+skipWait)
+			o.in(t, late, shutdown.script)
+			o.in(t, c.machine(2), stop+unclean+"; "+shortSegments+skipWait)
+			for _, m := range c.machines[:2] {
+				on(t, m, "systemctl start "+kafkaUnit)
+				awaitJournal(t, m, brokerStarted)
+			}
+			if hasReplicasInSync(c.brokers, c.config, o.topic, 1) {
+				t.Fatal("got leaders without the last broker, want offline partitions")
+			}
+			on(t, late, "systemctl start "+kafkaUnit)
+			o.awaitISR(t, 3)
+			files := strings.Fields(on(t, late, listSavedRecords))
+			if len(files) != shutdown.files {
+				t.Fatalf("got the saved files %q, want %d", files, shutdown.files)
+			}
+			if len(files) > 0 {
+				c.produceSaved(t, o.topic, "node-3", files)
+			}
+			o.check(t)
+		})
+	}
+}
+
 // The last broker has every record, and returns with a full disk after the others have lost some and reused their
 // offsets.
 func (c bootCluster) savesRecords(t *testing.T) {
@@ -40,7 +77,6 @@ func (c bootCluster) savesRecords(t *testing.T) {
 	o.mustWrite(t)
 	o.awaitCheckpoints(t, 3, c.machines...)
 	on(t, late, "systemctl stop "+kafkaUnit)
-	const skipWait = `; sed -i -E "s/^($topic [0-9]+) [0-9]+$/\1 0/" replication-offset-checkpoint`
 	early := outage{o.ledger, c.machines[:2]}
 	early.cut(t, map[int]string{0: shortSegments + skipWait, 1: shortSegments + skipWait})
 	o.awaitISR(t, 2)

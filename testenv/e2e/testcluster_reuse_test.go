@@ -155,6 +155,9 @@ func testReuse_SharesResetsAndReplaces(t *testing.T) {
 	if a, b := produceTo(t, second, "orders"), produceTo(t, second, own); second.Dir != first.Dir || a != 0 || b != 0 {
 		t.Errorf("got %s with the offsets %d and %d, want %s with empty topics", second.Dir, a, b, first.Dir)
 	}
+	if other := second.Topic(t, testcluster.TopicOptions{}); other == own || produceTo(t, second, other) != 0 {
+		t.Errorf("got the topics %s and %s, want two empty ones", own, other)
+	}
 	logs, err := second.Logs(t.Context())
 	if err != nil {
 		t.Fatal(err)

@@ -108,10 +108,10 @@ func TestConfirmChanges_PromptsOnlyWhenNeeded_WithPulumi(t *testing.T) {
 		s := stackWithMachine(t, apptest.EngineProject(t), c.machine, new(bool))
 		err := commands{a}.confirmChanges(s, c.agreed, plan.Document{Stack: "demo", Changes: true}, a.Console.NewProgress())
 		summary, more, _ := strings.Cut(stderr.String(), "\n")
-		if (err != nil) != c.refused || c.refused && !strings.Contains(err.Error(), "pass --yes") {
+		if (err != nil) != c.refused || (c.refused && !strings.Contains(err.Error(), "pass --yes")) {
 			t.Errorf("%s: got error %v, want a refusal: %t", c.name, err, c.refused)
 		}
-		if !strings.Contains(more, c.want) || c.want == "" && more != "" || !strings.HasPrefix(summary, "stack demo: ") {
+		if !strings.Contains(more, c.want) || (c.want == "" && more != "") || !strings.HasPrefix(summary, "stack demo: ") {
 			t.Errorf("%s: %v; want a summary, and %q, in %q", c.name, err, c.want, stderr)
 		}
 	}
