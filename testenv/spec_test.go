@@ -201,7 +201,7 @@ func TestLock_MutualExclusion(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer release()
-	ctx, cancel := context.WithTimeout(t.Context(), 3*lockPoll)
+	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
 	if _, err := lock(ctx, "one"); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("while it is held: got %v, want the end of the wait", err)
