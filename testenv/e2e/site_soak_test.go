@@ -183,9 +183,9 @@ func TestSite_TotalsSurviveLostMachine_Soak(t *testing.T) {
 func TestSite_FollowsManual_Soak(t *testing.T) {
 	s := newSite(t)
 	step(t, "examples and variants", func(t *testing.T) {
-		s.shell(t, 0, `echo 'a - - [01/Dec/2020:10:00:00 +0000] "GET /index.php?id=1 HTTP/1.1" 200 5' | python3 `+repositoryOf(t)+
+		s.shell(t, 0, `echo 'a - - [01/Dec/2020:10:00:00 +0000] "GET /index.php?token=1 HTTP/1.1" 200 5' | python3 `+repositoryOf(t)+
 			"/docs/examples/access_log.py | bin/ops console producer "+behaviorTopic+" -f json --stack "+s.stack)
-		s.note("/index.php?id=1", 1, 0, 0)
+		s.note("/index.php", 1, 0, 0)
 		if out, err := exec.CommandContext(t.Context(), "go", "run", "weir/docs/examples/visit", siteNet+"11:9092", "/admin/x").CombinedOutput(); err != nil {
 			t.Fatalf("got %v and %s, want a visit", err, out)
 		}
@@ -195,7 +195,7 @@ func TestSite_FollowsManual_Soak(t *testing.T) {
 			s.note("/a", 1, 5e8, 1)
 		}
 		s.awaitTotals(t)
-		wantNone(t, s.awaitOps(t, 0, "https://forum.example/index.php?id=1", "top", "-o", "json").stdout, "/admin")
+		wantNone(t, s.awaitOps(t, 0, "https://forum.example/index.php", "top", "-o", "json").stdout, "/admin")
 	})
 	step(t, "rejected visits", func(t *testing.T) {
 		s.produce(t, "text", strings.Repeat("GET /a\n", 3000))
