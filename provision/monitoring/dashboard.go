@@ -32,6 +32,8 @@ type lines struct {
 	Expr string `json:"expr"`
 	By   string `json:"by,omitempty"`
 	Name string `json:"name,omitempty"`
+	// Needs is the history without which the expression has no result, such as "one hour".
+	Needs string `json:"needs,omitempty"`
 }
 
 // stepVariable represents the time between two points of a graph. Grafana and the console page both replace it.
@@ -94,14 +96,23 @@ var otherRows = []row{
 	}},
 	{"Capacity", []panel{
 		{"Free disk space", "percentunit", []lines{{Expr: `min by (instance) (weir_disk_free_bytes / weir_disk_size_bytes)`, By: "instance"}}},
-		{"Days until disk full (max 365)", "short", []lines{{Expr: untilFull, By: "instance"}}},
-		{"Data written per day", "bytes", []lines{{Expr: `sum by (instance) (rate(kafka_server_brokertopicmetrics_bytesin_total[1h]) + rate(kafka_server_brokertopicmetrics_replicationbytesin_total[1h])) * 86400`, By: "instance"}}},
+		{"Days until disk full (max 365)", "short", []lines{{Expr: untilFull, By: "instance", Needs: "three hours"}}},
+		{"Data written per day", "bytes", []lines{{Expr: writtenPerDay, By: "instance", Needs: "one hour"}}},
 	}},
 	{"Machines", []panel{
 		{"Available memory", "percentunit", []lines{{Expr: `min by (instance) (node_memory_MemAvailable_bytes / node_memory_MemTotal_bytes)`, By: "instance"}}},
-		{"CPU usage", "percentunit", []lines{{Expr: `1 - avg by (instance) (rate(node_cpu_seconds_total{mode="idle"}[5m]))`, By: "instance"}}},
+		{"CPU usage", "percentunit", []lines{{Expr: cpuUsage, By: "instance"}}},
 	}},
 }
+
+// writtenPerDay extrapolates the last hour. It requires an hour of history, because rate divides by the whole window.
+const writtenPerDay = `sum by (instance) ((rate(kafka_server_brokertopicmetrics_bytesin_total[1h])` +
+	` + rate(kafka_server_brokertopicmetrics_replicationbytesin_total[1h]))` +
+	` and last_over_time(kafka_server_brokertopicmetrics_bytesin_total[1h] offset 1h)) * 86400`
+
+// cpuUsage divides by the time in all modes, so that the time before the first scrape does not count as busy.
+const cpuUsage = `1 - sum by (instance) (rate(node_cpu_seconds_total{mode="idle"}[5m]))` +
+	` / sum by (instance) (rate(node_cpu_seconds_total[5m]))`
 
 // untilFull computes the days until a broker's first disk is full, based on the last day's growth and capped at
 // 365. It requires at least three hours of history.
@@ -169,9 +180,13 @@ func (s Spec) Grafana() string {
 				}
 				targets = append(targets, map[string]any{"refId": string(rune('A' + n)), "expr": l.Expr, "legendFormat": legend, "datasource": source})
 			}
+			defaults := map[string]any{"unit": p.Unit, "min": 0}
+			if needs := p.Lines[0].Needs; needs != "" {
+				defaults["noValue"] = "needs " + needs + " of metrics"
+			}
 			add(map[string]any{
 				"type": "timeseries", "title": p.Title, "datasource": source, "targets": targets, "interval": fmt.Sprintf("%ds", s.stepSeconds()),
-				"fieldConfig": map[string]any{"defaults": map[string]any{"unit": p.Unit, "min": 0}, "overrides": []any{}},
+				"fieldConfig": map[string]any{"defaults": defaults, "overrides": []any{}},
 			}, i*width, width, panelHeight)
 		}
 		y += panelHeight

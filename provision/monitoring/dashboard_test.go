@@ -18,3 +18,18 @@ func TestDashboardID_ValidAndUnique(t *testing.T) {
 		ids[id] = name
 	}
 }
+
+func TestDashboard_NewClusterHasNoDistortedRates(t *testing.T) {
+	on := func(value float64) []sample { return []sample{{`{instance="a"}`, value}} }
+	const late = "_x119 " // the cluster starts after two hours
+	promtoolFor(t, Spec{Alerts: allOff()}, []ruleTest{{Name: "new", Interval: "1m", Series: []series{
+		{`kafka_server_brokertopicmetrics_bytesin_total{instance="a"}`, late + "0+600x70"},
+		{`kafka_server_brokertopicmetrics_replicationbytesin_total{instance="a"}`, late + "0x70"},
+		{`node_cpu_seconds_total{instance="a",mode="idle"}`, late + "9000+45x70"},
+		{`node_cpu_seconds_total{instance="a",mode="user"}`, late + "9000+15x70"},
+	}, Values: []valueAt{
+		{Expr: writtenPerDay, At: "2h5m"},
+		{Expr: "round(" + writtenPerDay + ")", At: "3h1m", Samples: on(10 * 86400)},
+		{Expr: "round(100 * (" + cpuUsage + "))", At: "2h1m", Samples: on(25)},
+	}}})
+}
