@@ -23,7 +23,7 @@ func TestHistory_ReturnsPopularityPerMinute(t *testing.T) {
 	for page, want := range map[string]map[int]string{
 		"a": {0: "0.8", 29: "2.4"}, "b": {28: "0.8", 29: "0.8"}, "nobody's": {},
 	} {
-		h, err := l.History(page, testWeights, view.Recent().Plan)
+		h, err := l.History(page, testWeights, view.Recent().Plan(l.now()))
 		if err != nil || len(h.Popularities) != 30 || h.Spans[29] != (store.Span{Width: store.Minute, From: last, Until: last + 1, Factor: 1}) {
 			t.Fatalf("%v: %+v", err, h)
 		}

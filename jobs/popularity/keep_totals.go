@@ -150,7 +150,8 @@ func (s *startup) continueTotals(
 		First: next, Next: next, Published: next, LeaderEpoch: -1, Grammar: behavior.Grammar, GrammarFrom: next,
 	}
 	b := snapshot.Break{Kind: snapshot.Replaced, Partition: partition, From: start, Until: next}
-	b.Time = time.Now().UnixMilli()
+	now := time.Now()
+	b.Time = now.UnixMilli()
 	earlier, slots := 0, map[string]uint32{}
 	for _, source := range sources {
 		if source.sameTopic && next < source.position.Next {
@@ -158,7 +159,7 @@ func (s *startup) continueTotals(
 			reason := fmt.Sprintf(format, s.input.Name, next, source.position.Next-1, partition)
 			return nil, &RefusalError{reason, "omit --from to continue after the counted records"}
 		}
-		if err := r.absorb(source.resumedPartition, slots); err != nil {
+		if err := r.absorb(source.resumedPartition, slots, now); err != nil {
 			return nil, err
 		}
 		earlier += source.position.Breaks.Len()
@@ -172,7 +173,7 @@ func (s *startup) continueTotals(
 }
 
 // absorb adds the pages and time buckets of another partition. slots maps page IDs to their indexes in r.pages.
-func (r *resumedPartition) absorb(other *resumedPartition, slots map[string]uint32) error {
+func (r *resumedPartition) absorb(other *resumedPartition, slots map[string]uint32, now time.Time) error {
 	for _, page := range other.pages {
 		slot, known := slots[page.ID]
 		if !known {
@@ -189,7 +190,7 @@ func (r *resumedPartition) absorb(other *resumedPartition, slots map[string]uint
 	for i, from := range other.series {
 		r.series[i].from = max(r.series[i].from, from.from)
 	}
-	r.advance(max(r.position.Latest, other.position.Latest))
+	r.advance(max(r.position.Latest, other.position.Latest), now)
 	for i, from := range other.series {
 		for number, pages := range from.buckets {
 			for slot, sums := range pages {

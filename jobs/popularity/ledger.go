@@ -263,7 +263,7 @@ func (l *Ledger) add(shard *Shard, b *sumsBatch, next int64) error {
 
 // mergeSeries applies a delta to the buckets of one series.
 func (s *Shard) mergeSeries(change store.Commit, series *series, d *delta) error {
-	if series.advance(d.latest) {
+	if series.advance(d.latest, s.now()) {
 		if err := change.DropBuckets(series.width, s.partition, series.from); err != nil {
 			return err
 		}

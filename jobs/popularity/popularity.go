@@ -63,7 +63,8 @@
 // the record timestamp. --keep-minutes and --keep-hours set their retention. Retention is measured back from
 // the latest timestamp counted in the partition, so a replay produces the same totals. Older records count only
 // toward the all-time totals. So do records that are more than an hour ahead of the calculator's clock, so that
-// one producer with a wrong clock cannot expire all other data.
+// one producer with a wrong clock cannot expire all other data. A record that is less far ahead is kept in its minute
+// and hour, and retention is measured back from the present until then.
 //
 // # Invalid records
 //

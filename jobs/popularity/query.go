@@ -103,9 +103,9 @@ func (e *engine) cachedRanking(ctx context.Context, v view.View) *rankResult {
 		close(r.ready)
 	}
 	if shared, ok := e.shared(); ok {
-		go func() { rank(shared.Rank(ctx, web.MaxPages, e.settings.Weights, v.Plan)) }()
+		go func() { rank(shared.Rank(ctx, web.MaxPages, e.settings.Weights, v.Plan(time.Now()))) }()
 	} else {
-		rank(e.ledger.Rank(web.MaxPages, e.settings.Weights, v.Plan))
+		rank(e.ledger.Rank(web.MaxPages, e.settings.Weights, v.Plan(time.Now())))
 	}
 	return r
 }
@@ -137,9 +137,9 @@ func (e *engine) withFreshness(r rankResult, now time.Time) web.Standing {
 // history returns the per-minute popularity of a page.
 func (e *engine) history(ctx context.Context, page string) (store.History, error) {
 	if shared, ok := e.ledger.store.(store.Ranker); ok { // a shared store also covers other instances' partitions
-		return shared.History(ctx, page, e.settings.Weights, view.Recent().Plan)
+		return shared.History(ctx, page, e.settings.Weights, view.Recent().Plan(time.Now()))
 	}
 	return runQuery(ctx, e, func(context.Context) (store.History, error) {
-		return e.ledger.History(page, e.settings.Weights, view.Recent().Plan)
+		return e.ledger.History(page, e.settings.Weights, view.Recent().Plan(time.Now()))
 	})
 }

@@ -37,7 +37,7 @@ func TestServeWeb_ServesRankingOnLoopbackOnly(t *testing.T) {
 		want          string
 	}{
 		{"during startup", "127.0.0.1:0", false, 503, "starting"},
-		{"running", "127.0.0.1:0", true, 200, `"offsets":{"0":3},"pages":[{"page":"page1","popularity":"4.0","clicks":"0.8","stay":"1.2","likes":"2.0"},{"page":"page2"`},
+		{"running", "127.0.0.1:0", true, 200, `"offsets":{"0":3},"pages":[{"page":"page1","popularity":"4.0","clicks":"0.8","stay":"1.2","likes":"2.0","counts":{"visits":2,"clicks":1}},{"page":"page2"`},
 		{"non-loopback address", "0.0.0.0:0", true, 404, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {

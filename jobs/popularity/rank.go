@@ -37,6 +37,10 @@ func (l *Ledger) Rank(k int, weights behavior.Weights, plan store.Plan) (store.R
 			return nil
 		}
 		p := byID[id]
+		if factor > 0 { // cannot overflow, because the page's totals include these spans
+			p.Counts.Visits += sums.N
+			p.Counts.Clicks += sums.Clicks
+		}
 		if err := addScore(&p.Clicks, clicks, sums, factor); err != nil {
 			return err
 		}

@@ -60,11 +60,11 @@ func TestRank_MemoryMatchesDatabase(t *testing.T) {
 		}
 	}
 	for _, v := range view.All(view.Settings{Zone: india, HalfLife: 6 * time.Hour}) {
-		ours, err := ledgers[0].Rank(20, testWeights, v.Plan)
+		ours, err := ledgers[0].Rank(20, testWeights, v.Plan(latest))
 		if err != nil {
 			t.Fatal(err)
 		}
-		theirs, err := shared.Rank(t.Context(), 20, testWeights, v.Plan)
+		theirs, err := shared.Rank(t.Context(), 20, testWeights, v.Plan(latest))
 		if err != nil || !reflect.DeepEqual(ours, theirs) || len(ours.Pages) != 20 {
 			t.Errorf("%s: the database has %v\n%+v, want\n%+v", v.Name, err, theirs, ours)
 		}
@@ -80,11 +80,12 @@ func TestRank_MemoryMatchesDatabase(t *testing.T) {
 	wantQueried(t, shared, url, ledgers[0])
 	for i := range 30 {
 		page := fmt.Sprintf("page%d", i)
-		ours, err := ledgers[0].History(page, testWeights, view.Recent().Plan)
+		ours, err := ledgers[0].History(page, testWeights, view.Recent().Plan(latest))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if theirs, err := shared.History(t.Context(), page, testWeights, view.Recent().Plan); err != nil || !reflect.DeepEqual(ours, theirs) {
+		theirs, err := shared.History(t.Context(), page, testWeights, view.Recent().Plan(latest))
+		if err != nil || !reflect.DeepEqual(ours, theirs) {
 			t.Errorf("%s: the database has %v\n%+v, want\n%+v", page, err, theirs, ours)
 		}
 	}

@@ -301,7 +301,8 @@ func (r *resumedPartition) rebuildBuckets(in inputLog, keep Retention, now time.
 		slots[page.ID], missing = uint32(slot), missing+page.Sums.N
 	}
 	latest, from := cmp.Or(p.Latest, now.Add(maxFutureSkew).UnixMilli()), max(in.start, p.First)
-	if r.advance(p.Latest); keep == (Retention{}) {
+	r.advance(p.Latest, now)
+	if keep == (Retention{}) {
 		from = p.Next
 	}
 	err := in.read(from, min(p.Next, in.end), func(record *fetch.Record) {
@@ -314,7 +315,7 @@ func (r *resumedPartition) rebuildBuckets(in inputLog, keep Retention, now time.
 			return
 		}
 		if oldest = cmp.Or(oldest, record.Time); record.Time > p.Latest {
-			r.advance(record.Time)
+			r.advance(record.Time, now)
 		}
 		for _, s := range r.series { // a bucket cannot overflow, because the page's totals include it
 			_, _, _ = s.add(bucket(record.Time, s.width.Duration().Milliseconds()), slot, behavior.SumsOf(visit))
@@ -340,10 +341,10 @@ func newAllSeries(keep Retention) []*series {
 	}
 }
 
-func (r *resumedPartition) advance(latest int64) {
+func (r *resumedPartition) advance(latest int64, now time.Time) {
 	r.position.Latest = latest
 	for _, s := range r.series {
-		s.advance(latest)
+		s.advance(latest, now)
 	}
 	r.position.MinutesFrom = r.series[0].from
 	r.position.QuartersFrom = r.series[1].from

@@ -63,9 +63,9 @@ func (k Retention) finest() int64 {
 }
 
 // series holds a partition's totals by page and event-time bucket, for one bucket width. Event time advances
-// when a record with a later timestamp is counted, and old buckets then expire. The retained totals therefore
-// depend only on the records up to the current offset, not on when they were consumed: a late record whose
-// bucket has expired would have been dropped with that bucket anyway.
+// when a record with a later timestamp is counted, and old buckets then expire. Unless a record is from the
+// future, the retained totals therefore depend only on the records up to the current offset, not on when they were
+// consumed: a late record whose bucket has expired would have been dropped with that bucket anyway.
 //
 // Each (page, bucket) entry uses about 70 bytes.
 type series struct {
@@ -83,8 +83,12 @@ func newSeries(width store.Width, keep time.Duration, from int32) *series {
 // bucket returns the index of the bucket that contains a timestamp.
 func bucket(milliseconds, width int64) int32 { return int32(milliseconds / width) }
 
-// advance moves event time forward to latest and reports whether the retention window moved.
-func (s *series) advance(latest int64) bool {
+// advance moves event time forward to latest and reports whether the retention window moved. The window does not move
+// past now, because the views end there and need its oldest buckets.
+func (s *series) advance(latest int64, now time.Time) bool {
+	if s.keep > 0 { // otherwise, from must follow every bucket that lacks a counted visit
+		latest = store.End(latest, now)
+	}
 	from := bucket(latest, s.width.Duration().Milliseconds()) - s.keep + 1
 	if from <= s.from {
 		return false

@@ -55,7 +55,7 @@ func (c *calculator) web() *web.Server {
 	}
 	return &web.Server{
 		Topic: s.Topic, Version: program.Version(), Weights: s.Weights, Views: views, Interval: s.Interval,
-		Healthy: c.health, Link: s.PageLink, Frames: s.Frames,
+		Healthy: c.health, Link: s.PageLink, Origins: s.Origins,
 		Rank: func(ctx context.Context, v view.View) (web.Standing, error) {
 			e, err := c.readyEngine()
 			if err != nil {

@@ -51,9 +51,9 @@ type Settings struct {
 	// address.
 	HTTPAccess    string
 	HTTPTokenFile string
-	// PageLink builds the URLs of ranked pages. Frames lists the origins that may embed the ranking in a frame.
+	// PageLink builds the URLs of ranked pages. Origins lists the sites that may show the ranking.
 	PageLink web.Link
-	Frames   string
+	Origins  web.Origins
 	// Rebuild discards the existing state and recounts from the start of the log.
 	Rebuild bool
 	// FromSnapshots replaces the existing state with the published totals. It takes precedence over Rebuild.
@@ -96,7 +96,8 @@ func (s *Settings) flags(f *program.Flags) (check func() error) {
 	f.StringVar(&s.HTTPTokenFile, "http-token-file", request.TokenFile, "access token `file`, created if it does not exist; $"+TokenVariable+" takes precedence")
 	link := f.String("page-link", "", "URL `pattern` for links to ranked pages, such as https://forum.example/read?id={page}, or https://forum.example{path} if page ids are URL paths")
 	hide := f.String("hide", "", "space-separated `patterns` of pages that are counted but not ranked, such as /admin/*; only * is special")
-	frames := f.String("embed-in", "", "space-separated `origins` that may embed /embed in a frame, such as https://forum.example")
+	frames := f.String("embed-in", "", "space-separated `origins` that may embed /embed in a frame and fetch a "+
+		"public ranking, such as https://forum.example")
 	f.BoolVar(&s.Rebuild, "rebuild", false, "replace the existing state and recount from the start of the log; for one-off runs only, not for unit files")
 	f.BoolVar(&s.FromSnapshots, "from-snapshots", false, "replace the existing state with the totals in the snapshot topic; for one-off runs only")
 	f.BoolVar(&s.KeepTotals, "keep-totals", false, "keep the totals and publish them again; with --from, continue them in a new or restored topic; for one-off runs only")
@@ -153,7 +154,7 @@ func (s *Settings) readLinks(link, frames string) (err error) {
 	if s.PageLink, err = web.ParseLink(link); err != nil {
 		return fmt.Errorf("invalid --page-link %q: %w", link, err)
 	}
-	if s.Frames, err = web.ParseFrames(frames); err != nil {
+	if s.Origins, err = web.ParseOrigins(frames); err != nil {
 		return fmt.Errorf("invalid --embed-in %q: %w", frames, err)
 	}
 	return nil

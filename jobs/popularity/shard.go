@@ -141,7 +141,7 @@ func newShard(partition int32, position store.Position, keep Retention, now func
 		delta: newDelta(), spare: newDelta(),
 	}
 	for _, series := range s.series {
-		series.advance(position.Latest)
+		series.advance(position.Latest, now())
 	}
 	s.delta.reset(position.Next, position.Latest, s.floor())
 	return s

@@ -66,15 +66,15 @@ func (l *Ledger) highest(k int, popularity func(id int) (p behavior.Popularity, 
 }
 
 // window returns each page's totals over the given span of event time. The span ends with the bucket that holds
-// the latest event of any partition, which is still being filled. Minute buckets are used if they are retained
-// long enough, and hour buckets otherwise.
+// [store.End], which is still being filled. Minute buckets are used if they are retained long enough, and hour
+// buckets otherwise.
 func (l *Ledger) window(window time.Duration) ([]behavior.Sums, error) {
 	width := l.keep.width(window)
 	var latest int64
 	for _, shard := range l.shards {
 		latest = max(latest, shard.position.Latest)
 	}
-	until := bucket(latest, width.Duration().Milliseconds())
+	until := bucket(store.End(latest, l.now()), width.Duration().Milliseconds())
 	from := until - int32(window/width.Duration()) + 1
 	totals := make([]behavior.Sums, len(l.totals))
 	for _, shard := range l.shards {
@@ -100,7 +100,7 @@ func topOf(ctx context.Context, shared store.Ranker, k int, weights behavior.Wei
 		width = keep.width(window)
 		buckets = int32(window / width.Duration())
 	}
-	pages, offsets, err := shared.Top(ctx, k, weights, width, buckets)
+	pages, offsets, err := shared.Top(ctx, k, weights, width, buckets, time.Now())
 	ranked := make([]Ranked, len(pages))
 	for i, p := range pages {
 		ranked[i] = Ranked{p.Page, weights.Popularity(p.Sums), p.Sums}

@@ -89,9 +89,10 @@ func TestTop_OmitsHiddenPages(t *testing.T) {
 	}
 	l := i.ledger
 	l.hidden, i.state.Hidden = hidden, hidden
-	apply(t, l, 0, chunkOf(t, 0, "/admin/x/y|9|0|0", "/a.php?id=1|8|0|0", "/a.php?id=12|7|0|0"))
+	apply(t, l, 0, chunkOf(t, 0, "/admin/x/y|9|0|0", "/a.php?id=1|8|0|0", "/a.php?id=12|7|0|0",
+		" /admin/users|9|0|0", "/a.php?id=1 |9|0|0", "2027-01-09T10:00:01.000001+00:00 web nginx: /admin/users|9|0|0"))
 	commit(t, l)
-	if got := top(t, l, 1, 0); len(got) != 1 || got[0].Page != "/a.php?id=12" || l.publish(0).marker.Pages != 3 {
+	if got := top(t, l, 1, 0); len(got) != 1 || got[0].Page != "/a.php?id=12" || l.publish(0).marker.Pages != 6 {
 		t.Errorf("got %v, want /a.php?id=12, and all pages published", got)
 	}
 	for _, window := range []time.Duration{0, time.Hour} {

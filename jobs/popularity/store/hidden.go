@@ -3,19 +3,22 @@ package store
 import (
 	"regexp"
 	"strings"
+
+	"weir/jobs/behavior"
 )
 
 // Hidden selects the pages that rankings omit. The zero value hides none.
 type Hidden struct{ match *regexp.Regexp }
 
-// ParseHidden parses space-separated patterns. Each must match a whole page ID, and only * is special.
+// ParseHidden parses space-separated patterns. Each must match a whole page ID, with or without the text that
+// [behavior.TrimPage] removes. Only * is special.
 func ParseHidden(patterns string) (h Hidden, err error) {
 	all := strings.Fields(patterns)
 	for i, pattern := range all {
 		all[i] = strings.ReplaceAll(regexp.QuoteMeta(pattern), `\*`, ".*")
 	}
 	if len(all) > 0 {
-		h.match, err = regexp.Compile("^(?:" + strings.Join(all, "|") + ")$")
+		h.match, err = regexp.Compile("^" + behavior.Framing + "(?:" + strings.Join(all, "|") + ") *$")
 	}
 	return h, err
 }

@@ -1,6 +1,8 @@
 package store
 
 import (
+	"time"
+
 	"weir/jobs/behavior"
 	"weir/jobs/popularity/snapshot"
 )
@@ -10,7 +12,7 @@ type Span struct {
 	Width Width
 	// From and Until are the half-open bucket range [From, Until).
 	From, Until int32
-	// Factor may be negative.
+	// Factor is negative for a span that is only a baseline. [Counts] omits such spans.
 	Factor int64
 }
 
@@ -37,6 +39,10 @@ func (k *Kept) Add(p Position) {
 	}
 }
 
+// End returns the event time at which rankings end, in Unix milliseconds: the latest one, unless that is after now.
+// Otherwise, a single sender with a wrong clock would move all other visits out of a ranking.
+func End(latest int64, now time.Time) int64 { return min(latest, now.UnixMilli()) }
+
 // Plan returns the spans to sum, given the available buckets. An empty result selects the all-time totals.
 type Plan func(Kept) ([]Span, error)
 
@@ -52,6 +58,14 @@ type Ranking struct {
 type Scored struct {
 	Page                            string
 	Popularity, Clicks, Stay, Likes behavior.Popularity
+	Counts                          Counts
+}
+
+// Counts holds a page's unweighted numbers of visits and clicks. They cover the period of the view, which is the last
+// 60 minutes for the rising view.
+type Counts struct {
+	Visits int64 `json:"visits"`
+	Clicks int64 `json:"clicks"`
 }
 
 // History holds the popularity of one page in each span of a plan.

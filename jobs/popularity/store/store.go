@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"weir/jobs/behavior"
 )
@@ -53,9 +54,10 @@ type Store interface {
 type Ranker interface {
 	// Top returns the totals of the k most popular pages across all partitions, in descending order with ties
 	// broken by ascending page ID. It also returns the first offset of each partition that is not included. The
-	// totals cover the given number of buckets of width w, ending at the latest event time, or all time if
-	// buckets is 0.
-	Top(ctx context.Context, k int, weights behavior.Weights, w Width, buckets int32) ([]PageSums, map[int32]int64, error)
+	// totals cover the given number of buckets of width w, ending at [End], or all time if buckets is 0.
+	Top(
+		ctx context.Context, k int, weights behavior.Weights, w Width, buckets int32, now time.Time,
+	) ([]PageSums, map[int32]int64, error)
 	// Rank returns the k most popular pages according to plan, in the same order as Top.
 	Rank(ctx context.Context, k int, weights behavior.Weights, plan Plan) (Ranking, error)
 	// History returns the popularity of one page in each span of plan, which must have at least one span. The

@@ -11,8 +11,9 @@
 //   - rising extrapolates the last 60 minutes to a full day and subtracts the preceding 24 hours. Only pages
 //     with a positive result are listed.
 //
-// A view ends at the latest event time rather than the wall clock time, so it does not depend on when it is
-// read. A view that needs totals that are not retained returns an error. The default
+// A view ends at the latest event time rather than the wall clock time, so it stays the same while no visits
+// arrive. It never ends after the present, even if a visit is dated later.
+// A view that needs totals that are not retained returns an error. The default
 // --keep-minutes and --keep-hours are sufficient for all views. In a time zone whose midnight falls inside a
 // UTC hour, quarter-hour totals are also kept for 26 hours, and the today view is available from the first
 // midnight after --time-zone was set.
@@ -70,23 +71,29 @@ func All(s Settings) []View {
 // OnSpark is the name of the all-time view as computed and ranked by a Spark job.
 const OnSpark = "spark"
 
-// Plan implements store.Plan.
-func (v View) Plan(kept store.Kept) ([]store.Span, error) {
-	spans := v.spans(minute(kept.Latest / time.Minute.Milliseconds()))
-	for i, s := range spans {
-		if s.Width == store.Quarter && s.From < kept.QuartersFrom {
-			spans[i] = inMinutes(s)
+// Plan returns the plan of the view at the time now.
+func (v View) Plan(now time.Time) store.Plan {
+	return func(kept store.Kept) ([]store.Span, error) {
+		spans := v.spansAt(kept, now)
+		for i, s := range spans {
+			if s.Width == store.Quarter && s.From < kept.QuartersFrom {
+				spans[i] = inMinutes(s)
+			}
+			if err := v.checkRetained(spans[i], kept); err != nil {
+				return nil, err
+			}
 		}
-		if err := v.checkRetained(spans[i], kept); err != nil {
-			return nil, err
-		}
+		return spans, nil
 	}
-	return spans, nil
+}
+
+func (v View) spansAt(kept store.Kept, now time.Time) []store.Span {
+	return v.spans(minute(store.End(kept.Latest, now) / time.Minute.Milliseconds()))
 }
 
 // Incomplete reports whether the view covers a time whose visits had expired when the state was resumed.
-func (v View) Incomplete(kept store.Kept) bool {
-	return kept.IncompleteUntil > 0 && slices.ContainsFunc(v.spans(minute(kept.Latest/time.Minute.Milliseconds())), func(s store.Span) bool {
+func (v View) Incomplete(kept store.Kept, now time.Time) bool {
+	return kept.IncompleteUntil > 0 && slices.ContainsFunc(v.spansAt(kept, now), func(s store.Span) bool {
 		return s.Width.Start(s.From).UnixMilli() <= kept.IncompleteUntil
 	})
 }

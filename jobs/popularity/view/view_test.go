@@ -37,7 +37,7 @@ func sumViaBuckets(t *testing.T, v View, latest time.Time, visits []time.Time) i
 		buckets[key{store.Quarter, int32(at.Unix() / 900)}]++
 		buckets[key{store.Hour, int32(at.Unix() / 3600)}]++
 	}
-	spans, err := v.Plan(store.Kept{
+	spans, err := v.Plan(latest)(store.Kept{
 		Latest:       latest.UnixMilli(),
 		MinutesFrom:  int32(latest.Add(-2*time.Hour).Unix()/60) + 1,
 		QuartersFrom: int32(latest.Add(-LongestDay).Unix()/900) + 1,
@@ -154,7 +154,7 @@ func TestPlan_FailsIfBucketsAreNotRetained(t *testing.T) {
 	} {
 		var refused []string
 		for _, v := range All(Settings{Zone: zone(t, c.zone), HalfLife: 6 * time.Hour}) {
-			_, err := v.Plan(store.Kept{
+			_, err := v.Plan(latest)(store.Kept{
 				Latest: latest.UnixMilli(), MinutesFrom: minute - c.minutes + 1, QuartersFrom: minute/15 - c.quarters + 1, HoursFrom: hour - c.hours + 1,
 			})
 			var missing *MissingError

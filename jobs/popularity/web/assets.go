@@ -31,6 +31,7 @@ var contentTypes = map[string]string{
 	"live.js":    "text/javascript; charset=utf-8",
 	"table.js":   "text/javascript; charset=utf-8",
 	"spark.js":   "text/javascript; charset=utf-8",
+	"items.js":   "text/javascript; charset=utf-8",
 	"name.js":    "text/javascript; charset=utf-8",
 	"embed.js":   "text/javascript; charset=utf-8",
 	"embed.css":  "text/css; charset=utf-8",

@@ -6,6 +6,8 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -211,4 +213,99 @@ func TestPage_ShowsLongURLsAndAgeOnSmallScreen_WithChromium(t *testing.T) {
 	b := s.open(t, 360, "?view=hour&lang=en")
 	b.Await(waitTimeout, "['Latest visit: 3 days ago', 'may omit visits', '/second'].every((text) => document.body.innerText.includes(text))")
 	b.Await(waitTimeout, "[...document.querySelectorAll('bdi')].every((e) => e.scrollHeight <= e.clientHeight && e.scrollWidth <= e.clientWidth)")
+}
+
+func TestPages_KeepFocusWhenRankChanges_WithChromium(t *testing.T) {
+	s := newFixture(t)
+	s.Link = Link{before: "https://forum.example/", isPath: true}
+	b := webtest.Open(t, 800, "127.0.0.1")
+	const order = "[...document.querySelectorAll('#pages bdi')].map((e) => e.textContent).join('')"
+	for _, path := range []string{"/", "/embed"} {
+		s.standing.Store(standingOf("a", "b", "c"))
+		b.Navigate("http://" + s.address + path)
+		b.Await(waitTimeout, order+" === 'abc'")
+		b.Value("document.querySelectorAll('#pages a')[1].focus()")
+		for _, pages := range []string{"bca", "dab"} {
+			s.standing.Store(standingOf(strings.Split(pages, "")...))
+			b.Await(waitTimeout, order+" === '"+pages+"'")
+			if got := b.Value("document.activeElement.href"); got != "https://forum.example/b" {
+				t.Errorf("%s with %s: got the focus on %s, want it on the link of b", path, pages, got)
+			}
+		}
+	}
+}
+
+func TestPage_ShowsTrueAgeOfLatestVisit_WithChromium(t *testing.T) {
+	s := newFixture(t, "a")
+	const latest = "document.getElementById('latest').textContent"
+	early := standingOf("a")
+	early.Kept.Latest = time.Now().Add(59 * time.Minute).UnixMilli()
+	s.standing.Store(early)
+	b := s.open(t, 800, "")
+	b.Await(waitTimeout, `/in 5\d minutes/.test(`+latest+")")
+
+	stale := standingOf("a")
+	stale.AsOf = time.Now().Add(-2 * time.Hour)
+	stale.Kept.Latest = stale.AsOf.UnixMilli()
+	s.standing.Store(stale)
+	b.Await(waitTimeout, latest+".includes('2 hours ago')")
+
+	s.stop()
+	b.Await(waitTimeout, "document.body.dataset.state === 'lost'")
+	b.Value("Date.now = ((now) => () => now() + 3600_000)(Date.now)")
+	b.Await(waitTimeout, latest+".includes('3 hours ago')")
+}
+
+func TestEmbed_NamesUnknownView_WithChromium(t *testing.T) {
+	s := newFixture(t, "a")
+	b := webtest.Open(t, 320, "127.0.0.1")
+	for _, name := range []string{"week", view.OnSpark} {
+		b.Navigate("http://" + s.address + "/embed?view=" + name)
+		b.Await(waitTimeout, "document.body.innerText.includes('Unknown view')")
+	}
+}
+
+// The frame has the site's origin, so that the test can look inside.
+func TestEmbed_FitsManualsFrameAndFollowsTheme_WithChromium(t *testing.T) {
+	var pages []string
+	for i := range defaultPages {
+		pages = append(pages, fmt.Sprint(strings.Repeat("/general", 20), i))
+	}
+	s := newFixture(t, pages...)
+	manual, err := os.ReadFile("../../../docs/your-site.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	frame := regexp.MustCompile(`<iframe.*</iframe>`).FindString(string(manual))
+	mux := http.NewServeMux()
+	site := httptest.NewServer(mux)
+	t.Cleanup(site.Close)
+	s.Origins = Origins{site.URL}
+	mux.Handle("/", s.Remote())
+	mux.HandleFunc("/site", func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, `<!doctype html><body style="background: black">`, strings.Replace(frame, "http://db-2:9480", "", 1))
+	})
+	b := webtest.Open(t, 320, "127.0.0.1")
+	b.Navigate(site.URL + "/site")
+	b.Await(waitTimeout, "frames[0].document.querySelectorAll('li').length === 10")
+	if got := b.Value("frames[0].document.documentElement.scrollHeight - frames[0].innerHeight"); got != "0" {
+		t.Errorf("got %s pixels outside the frame, want none", got)
+	}
+	const black, white, none = "rgb(0, 0, 0)", "rgb(255, 255, 255)", "rgba(0, 0, 0, 0)"
+	for _, c := range []struct {
+		theme       string
+		prefersDark bool
+		want        string
+	}{
+		{"", false, black + " on " + white},
+		{"dark", false, white + " on " + none},
+		{"light", true, black + " on " + none},
+	} {
+		b.Dark(c.prefersDark)
+		b.Navigate(site.URL + "/embed?theme=" + c.theme)
+		got := b.Value("((s) => s.color + ' on ' + s.backgroundColor)(getComputedStyle(document.documentElement))")
+		if got != c.want {
+			t.Errorf("theme %q: got %s, want %s", c.theme, got, c.want)
+		}
+	}
 }

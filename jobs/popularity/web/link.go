@@ -5,6 +5,8 @@ import (
 	"net/url"
 	"regexp"
 	"strings"
+
+	"weir/jobs/behavior"
 )
 
 // The placeholders mark the position of the page ID in a link pattern.
@@ -40,12 +42,13 @@ func ParseLink(pattern string) (Link, error) {
 	return Link{before, after, isPath}, nil
 }
 
-// to returns the URL of a page, or "" if there is no pattern. The page ID is escaped so that it is safe in both
-// the path and the query.
+// to returns the URL of a page, or "" if there is no pattern. The page ID is trimmed, and escaped so that it is safe
+// in both the path and the query.
 func (l Link) to(page string) string {
 	if l.before == "" {
 		return ""
 	}
+	page = behavior.TrimPage(page)
 	if l.isPath { // the slash that ends l.before also ends the host
 		return l.before + escapePath(strings.TrimLeft(page, "/"))
 	}
@@ -63,20 +66,4 @@ func escapePath(path string) string {
 		}
 		return url.PathEscape(s)
 	})
-}
-
-// ParseFrames parses a space-separated list of origins, such as https://forum.example, that may embed /embed in
-// a frame. It returns a Content-Security-Policy source list, which is 'none' for empty input.
-func ParseFrames(origins string) (string, error) {
-	all := strings.Fields(origins)
-	for _, origin := range all {
-		u, err := url.Parse(origin)
-		if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" || origin != u.Scheme+"://"+u.Host || strings.ContainsAny(origin, ";,'\"") {
-			return "", errors.New("expected space-separated origins such as https://forum.example")
-		}
-	}
-	if len(all) == 0 {
-		return "'none'", nil
-	}
-	return strings.Join(all, " "), nil
 }

@@ -1,9 +1,6 @@
 package web
 
-import (
-	"strings"
-	"testing"
-)
+import "testing"
 
 func TestLink_EscapesPageID(t *testing.T) {
 	for pattern, want := range map[string]string{
@@ -19,28 +16,6 @@ func TestLink_EscapesPageID(t *testing.T) {
 	for _, pattern := range []string{"{page}", "javascript:{page}", "https://{page}", "https://forum.example{page}", "https://forum.example/", "/read/{page}"} {
 		if _, err := ParseLink(pattern); err == nil {
 			t.Errorf("%q was taken", pattern)
-		}
-	}
-}
-
-func TestEmbed_OnlyListedOriginsMayFrame(t *testing.T) {
-	for origins, want := range map[string]string{"": "'none'", "https://a.example  http://b.example:81": "https://a.example http://b.example:81"} {
-		s := server()
-		var err error
-		if s.Frames, err = ParseFrames(origins); err != nil {
-			t.Fatal(err)
-		}
-		h := s.Local()
-		if csp := get(t, h, "localhost", "/embed").Header().Get("Content-Security-Policy"); !strings.HasSuffix(csp, "frame-ancestors "+want) {
-			t.Errorf("%q: got %s", origins, csp)
-		}
-		if csp := get(t, h, "localhost", "/").Header().Get("Content-Security-Policy"); !strings.HasSuffix(csp, "frame-ancestors 'none'") {
-			t.Errorf("the page itself may be framed: %s", csp)
-		}
-	}
-	for _, origins := range []string{"forum.example", "https://a.example/path", "https://a.example;script-src", "*", "'self'"} {
-		if _, err := ParseFrames(origins); err == nil {
-			t.Errorf("%q was taken", origins)
 		}
 	}
 }
@@ -64,6 +39,20 @@ func TestLink_PathStaysOnHost(t *testing.T) {
 	for _, pattern := range []string{"{path}", "https:{path}", "https://{path}", "https://a{path}.example", "https://a/?q={path}", "ftp://a{path}"} {
 		if _, err := ParseLink(pattern); err == nil {
 			t.Errorf("%s: got no error, want one", pattern)
+		}
+	}
+}
+
+func TestLink_OmitsFraming(t *testing.T) {
+	for pattern, want := range map[string]string{
+		"https://forum.example{path}":    "https://forum.example/pricing",
+		"https://forum.example/?={page}": "https://forum.example/?=%2Fpricing",
+	} {
+		link, err := ParseLink(pattern)
+		for _, page := range []string{" /pricing", "/pricing ", "Jan  9 10:00:01 web nginx: /pricing"} {
+			if got := link.to(page); err != nil || got != want {
+				t.Errorf("%q: got %s and %v, want %s", page, got, err, want)
+			}
 		}
 	}
 }

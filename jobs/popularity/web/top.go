@@ -9,6 +9,7 @@ import (
 
 	"weir/jobs/behavior"
 	"weir/jobs/popularity/snapshot"
+	"weir/jobs/popularity/store"
 	"weir/jobs/popularity/view"
 )
 
@@ -21,6 +22,8 @@ type Top struct {
 	View    string `json:"view"`
 	Topic   string `json:"topic"`
 	Weights string `json:"weights"`
+	// Now is the time of the response on the calculator's clock.
+	Now time.Time `json:"now,omitzero"`
 	// Latest is the latest event time, or null if no event has been counted.
 	Latest *time.Time `json:"latest"`
 	// AsOf, Stale and Lag describe how current the ranking is; see Standing.
@@ -47,6 +50,8 @@ type Page struct {
 	Clicks     string `json:"clicks"`
 	Stay       string `json:"stay"`
 	Likes      string `json:"likes"`
+	// Counts is omitted from the rankings of a Spark job.
+	Counts *store.Counts `json:"counts,omitempty"`
 }
 
 func (s *Server) top(w http.ResponseWriter, r *http.Request) {
@@ -67,20 +72,31 @@ func (s *Server) top(w http.ResponseWriter, r *http.Request) {
 func (s *Server) rank(ctx context.Context, v view.View, n int) (Top, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	now, err := s.Rank(ctx, v)
+	standing, err := s.Rank(ctx, v)
 	if err != nil {
 		return Top{}, err
 	}
+	now := time.Now().UTC().Truncate(time.Millisecond)
+	kept := standing.Kept
 	a := Top{
-		View: v.Name, Topic: s.Topic, Weights: s.Weights.String(), Latest: optionalTime(time.UnixMilli(now.Kept.Latest)), AsOf: optionalTime(now.AsOf),
-		Stale: now.Stale, Lag: now.Lag, Rejected: now.Kept.Rejected, Incomplete: v.Incomplete(now.Kept), Offsets: now.Offsets, Pages: []Page{},
+		View: v.Name, Topic: s.Topic, Weights: s.Weights.String(),
+		Now: now, Latest: optionalTime(time.UnixMilli(kept.Latest)), AsOf: optionalTime(standing.AsOf),
+		Stale: standing.Stale, Lag: standing.Lag, Rejected: kept.Rejected, Incomplete: v.Incomplete(kept, now),
+		Offsets: standing.Offsets, Pages: []Page{},
 	}
-	if b := now.Kept.Break; time.Now().Before(b.WarnsUntil()) {
+	if b := kept.Break; now.Before(b.WarnsUntil()) {
 		a.Break = &b
 	}
-	for _, p := range now.Pages[:min(n, len(now.Pages))] {
+	for _, p := range standing.Pages[:min(n, len(standing.Pages))] {
 		text := func(p behavior.Popularity) string { return p.Shifted(v.Digits) }
-		a.Pages = append(a.Pages, Page{p.Page, s.Link.to(p.Page), text(p.Popularity), text(p.Clicks), text(p.Stay), text(p.Likes)})
+		page := Page{
+			Page: p.Page, URL: s.Link.to(p.Page),
+			Popularity: text(p.Popularity), Clicks: text(p.Clicks), Stay: text(p.Stay), Likes: text(p.Likes),
+		}
+		if v.Name != view.OnSpark {
+			page.Counts = &p.Counts
+		}
+		a.Pages = append(a.Pages, page)
 	}
 	return a, nil
 }

@@ -18,13 +18,15 @@
 //
 // /embed is a minimal list of pages that the sites listed in --embed-in can show in a frame. The main page can
 // never be framed. With token access, only same-site frames work, because browsers do not send the cookie from
-// cross-site frames.
+// cross-site frames. With public access, the scripts of those sites may also read the API (CORS).
+//
+// /embed takes the parameters view (today by default), lang (en or zh) and theme (light or dark). The last two follow
+// the browser by default.
 //
 // This package is not part of weir's public API.
 package web
 
 import (
-	"cmp"
 	"context"
 	_ "embed"
 	"errors"
@@ -64,8 +66,8 @@ type Server struct {
 	Views   []view.View
 	// Link builds the URLs of ranked pages.
 	Link Link
-	// Frames lists the origins that may embed /embed in a frame; see ParseFrames.
-	Frames string
+	// Origins may embed /embed in a frame, and may read the API if access is public.
+	Origins Origins
 	// Interval is how often the results are refreshed.
 	Interval time.Duration
 	// Healthy returns an error if the calculator is unhealthy.
@@ -101,7 +103,7 @@ func (s *Server) Local() http.Handler {
 // Remote returns the handler for other hosts. It requires authentication if s.Login is set.
 func (s *Server) Remote() http.Handler {
 	if s.Login == nil {
-		return s.pages()
+		return s.Origins.allowReads(s.pages())
 	}
 	return s.Login.guard(s.pages())
 }
@@ -128,7 +130,7 @@ func (s *Server) pages() http.Handler {
 		})
 	}
 	mux.HandleFunc("GET /{$}", content("page.html", s.page(), pageCSP+"'none'"))
-	mux.HandleFunc("GET /embed", asset("embed.html", pageCSP+cmp.Or(s.Frames, "'none'")))
+	mux.HandleFunc("GET /embed", asset("embed.html", pageCSP+s.Origins.sources()))
 	for name := range contentTypes {
 		if !strings.HasSuffix(name, ".html") {
 			mux.HandleFunc("GET /"+name, asset(name, assetCSP))

@@ -30,13 +30,16 @@ func server() *Server {
 	r := Standing{Lag: 3, AsOf: time.UnixMilli(1_795_408_205_000)}
 	r.Offsets, r.Kept = map[int32]int64{0: 7, 1: 0}, store.Kept{Latest: 1_795_408_203_148}
 	for i, name := range []string{hostile, "page2", "page3"} {
-		r.Pages = append(r.Pages, store.Scored{Page: name, Popularity: popularity(9 - int64(i)), Clicks: popularity(9 - int64(i))})
+		clicks := 9 - int64(i)
+		page := store.Scored{Page: name, Popularity: popularity(clicks), Clicks: popularity(clicks)}
+		page.Counts = store.Counts{Visits: 1, Clicks: clicks}
+		r.Pages = append(r.Pages, page)
 	}
 	return &Server{
 		Topic: "t", Version: "v1", Interval: time.Second, Weights: behavior.Article(), Views: view.All(view.Settings{Zone: time.UTC, HalfLife: time.Hour}),
 		Healthy: func() error { return nil },
 		History: func(_ context.Context, page string) (h store.History, err error) {
-			if h.Spans, err = view.Recent().Plan(r.Kept); err != nil {
+			if h.Spans, err = view.Recent().Plan(r.AsOf)(r.Kept); err != nil {
 				return h, err
 			}
 			h.Popularities = make([]behavior.Popularity, len(h.Spans))
@@ -113,6 +116,7 @@ func TestResponses_MatchOpenAPISchema(t *testing.T) {
 		want             string
 	}{
 		{"the article's view", "localhost:9402", "/v1/top", 200, `"popularity":"7.2","clicks":"7.2","stay":"0.0","likes":"0.0"`},
+		{"raw numbers", "localhost", "/v1/top", 200, `"likes":"0.0","counts":{"visits":1,"clicks":9}`},
 		{"freshness", "localhost", "/v1/top", 200, `"asOf":"2026-11-23T04:30:05Z","stale":false,"lag":3`},
 		{"fewer pages", "127.0.0.1:9402", "/v1/top?n=1", 200, `"latest":"2026-11-23T`},
 		{"factors in millionths", "[::1]:9402", "/v1/top?view=half-life", 200, `"popularity":"0.0000072"`},

@@ -24,7 +24,7 @@ func TestHistory_LargeTotalsDoNotOverflow(t *testing.T) {
 		c.Bucket(store.Minute, 0, now, []byte("p"), behavior.Sums{N: 1, Clicks: clicks, Like: -clicks}), c.Apply(t.Context())); err != nil {
 		t.Fatal(err)
 	}
-	h, err := s.History(t.Context(), "p", behavior.Article(), view.Recent().Plan)
+	h, err := s.History(t.Context(), "p", behavior.Article(), view.Recent().Plan(time.Now()))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,8 +80,8 @@ func TestWebQueries_DoNotBlockCommits(t *testing.T) {
 	defer viewers.Wait()
 	defer busy.Close(context.Background())
 	for range 2 * maxConnections {
-		viewers.Go(func() { _, _ = s.History(t.Context(), "p", behavior.Article(), view.Recent().Plan) })
-		viewers.Go(func() { _, _ = s.Rank(t.Context(), 1, behavior.Article(), view.Recent().Plan) })
+		viewers.Go(func() { _, _ = s.History(t.Context(), "p", behavior.Article(), view.Recent().Plan(time.Now())) })
+		viewers.Go(func() { _, _ = s.Rank(t.Context(), 1, behavior.Article(), view.Recent().Plan(time.Now())) })
 	}
 	for waiting := 0; waiting < maxViewers; time.Sleep(time.Millisecond) {
 		if err := busy.QueryRow(t.Context(), `SELECT count(*) FROM pg_locks WHERE relation = 'weir_bucket'::regclass AND NOT granted`).Scan(&waiting); err != nil {

@@ -370,6 +370,7 @@ func TestTop_IsExactAcrossPartitions(t *testing.T) {
 	c := s.NewCommit()
 	one := behavior.Sums{N: 1, Clicks: 1}
 	huge := behavior.Sums{N: 1, Clicks: 1, StayNano: behavior.Uint128{Hi: 1 << 60}}
+	now := time.Now()
 	err := errors.Join(
 		c.Position(0, store.Position{Next: 7, Latest: 10 * 60_000}), c.Position(1, store.Position{Next: 8, Latest: 9 * 60_000}),
 		put(c, 0, store.Page{ID: "b", Sums: one, Changed: 7}, store.Page{ID: "a", Sums: behavior.Sums{N: 1, Clicks: 2}, Changed: 7}),
@@ -389,7 +390,7 @@ func TestTop_IsExactAcrossPartitions(t *testing.T) {
 		{9, 1, "[now]"},
 		{9, 2, "[before now]"},
 	} {
-		pages, offsets, err := s.Top(t.Context(), int(want.k), behavior.Article(), store.Minute, want.buckets)
+		pages, offsets, err := s.Top(t.Context(), int(want.k), behavior.Article(), store.Minute, want.buckets, now)
 		if err != nil {
 			t.Fatal(err)
 		}

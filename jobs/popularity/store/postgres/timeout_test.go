@@ -118,13 +118,14 @@ func TestStore_UnresponsiveDatabaseReturnsLostError(t *testing.T) {
 	defer cancel()
 	var wg sync.WaitGroup
 	defer wg.Wait()
+	now := time.Now()
 	for name, call := range map[string]func() error{
 		"Share":     func() error { _, _, err := s.Share(ctx, []int32{0}); return err },
 		"Apply":     func() error { c := s.NewCommit(); return errors.Join(c.Position(0, store.Position{}), c.Apply(ctx)) },
 		"Owns":      func() error { return s.Owns(ctx, 0) },
 		"Positions": func() error { _, err := s.Positions(ctx); return err },
-		"Top":       func() error { _, _, err := s.Top(ctx, 1, behavior.Article(), store.Minute, 0); return err },
-		"Rank":      func() error { _, err := s.Rank(ctx, 1, behavior.Article(), view.Recent().Plan); return err },
+		"Top":       func() error { _, _, err := s.Top(ctx, 1, behavior.Article(), store.Minute, 0, now); return err },
+		"Rank":      func() error { _, err := s.Rank(ctx, 1, behavior.Article(), view.Recent().Plan(now)); return err },
 	} {
 		wg.Go(func() {
 			var lost *store.LostError

@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 
@@ -20,7 +21,9 @@ func ranked(source string) string {
 }
 
 // Top implements store.Ranker. It scans all totals, which takes a few seconds for millions of pages.
-func (s *Store) Top(ctx context.Context, k int, weights behavior.Weights, w store.Width, buckets int32) (pages []store.PageSums, offsets map[int32]int64, err error) {
+func (s *Store) Top(
+	ctx context.Context, k int, weights behavior.Weights, w store.Width, buckets int32, now time.Time,
+) (pages []store.PageSums, offsets map[int32]int64, err error) {
 	offsets = map[int32]int64{}
 	options := pgx.TxOptions{IsoLevel: pgx.RepeatableRead, AccessMode: pgx.ReadOnly} // read totals and offsets from one snapshot
 	err = pgx.BeginTxFunc(ctx, s.pool, options, func(tx pgx.Tx) error {
@@ -39,7 +42,7 @@ func (s *Store) Top(ctx context.Context, k int, weights behavior.Weights, w stor
 		clicks, stay, like := weights.Nano()
 		source, arguments := `SELECT page, n, clicks, stay_nano, likes FROM weir_page`, []any{k, clicks, stay, like}
 		if buckets > 0 {
-			until := int32(last/w.Duration().Milliseconds()) + 1
+			until := int32(store.End(last, now)/w.Duration().Milliseconds()) + 1
 			source = `SELECT page, n, clicks, stay_nano, likes FROM ` + ofBuckets
 			arguments = append(arguments, bucketsOf([]store.Span{{Width: w, From: until - buckets, Until: until}}, offsets)...)
 		}
@@ -77,7 +80,9 @@ func collect(ctx context.Context, tx pgx.Tx, query string, arguments []any) (pag
 // 1e-18, like behavior.Popularity.
 func rankBy(source string) string {
 	const clicks, stay, likes = "sum(clicks * f) * 1000000000 * $2::bigint", "sum(stay_nano * f) * $3::bigint", "sum(likes * f) * 1000000000 * $4::bigint"
-	return `SELECT page, (` + clicks + `)::text, (` + stay + `)::text, (` + likes + `)::text FROM (` + source + `) s
+	const counts = "sum(n * (f > 0)::int)::bigint, sum(clicks * (f > 0)::int)::bigint"
+	return `SELECT page, (` + clicks + `)::text, (` + stay + `)::text, (` + likes + `)::text, ` + counts + `
+		FROM (` + source + `) s
 		GROUP BY page ORDER BY ` + clicks + ` + ` + stay + ` + ` + likes + ` DESC, page LIMIT $1`
 }
 
@@ -118,9 +123,10 @@ func (s *Store) Rank(ctx context.Context, k int, weights behavior.Weights, plan 
 			return planErr
 		}
 		clicks, stay, like := weights.Nano()
-		source, arguments := `SELECT page, clicks, stay_nano, likes, 1::numeric AS f FROM weir_page`, []any{k, clicks, stay, like}
+		source := `SELECT page, n, clicks, stay_nano, likes, 1::numeric AS f FROM weir_page`
+		arguments := []any{k, clicks, stay, like}
 		if len(spans) > 0 {
-			source = `SELECT page, clicks, stay_nano, likes, factor::numeric AS f FROM ` + ofBuckets
+			source = `SELECT page, n, clicks, stay_nano, likes, factor::numeric AS f FROM ` + ofBuckets
 			arguments = append(arguments, bucketsOf(spans, r.Offsets)...)
 		}
 		source, arguments = s.visible(source, arguments)
@@ -158,8 +164,10 @@ func scored(ctx context.Context, tx pgx.Tx, query string, arguments []any) (page
 	}
 	var page string
 	var parts [3]string
-	_, err = pgx.ForEachRow(rows, []any{&page, &parts[0], &parts[1], &parts[2]}, func() error {
-		p := store.Scored{Page: page}
+	var counts store.Counts
+	columns := []any{&page, &parts[0], &parts[1], &parts[2], &counts.Visits, &counts.Clicks}
+	_, err = pgx.ForEachRow(rows, columns, func() error {
+		p := store.Scored{Page: page, Counts: counts}
 		fits := true
 		for i, part := range []*behavior.Popularity{&p.Clicks, &p.Stay, &p.Likes} {
 			var read, added bool

@@ -1,3 +1,4 @@
+import {Items} from './items.js';
 import {Live} from './live.js';
 import {named} from './name.js';
 import {preferred, Speech} from './words.js';
@@ -8,21 +9,19 @@ const {language, words} = new Speech(preferred(address));
 const list = document.getElementById('pages'), notice = document.getElementById('notice');
 
 document.documentElement.lang = language;
+document.documentElement.dataset.theme = address.searchParams.get('theme') ?? '';
 document.title = words.title;
 
-function show(pages) {
-  const order = JSON.stringify(pages.map((p) => p.page));
-  if (list.dataset.order === order) return; // do not replace links that the user may be about to click
-  list.dataset.order = order;
-  list.replaceChildren(...pages.map((page) => {
-    const item = document.createElement('li');
-    item.append(named(page, '_top'));
-    return item;
-  }));
-}
+const items = new Items(list, (page) => {
+  const element = document.createElement('li');
+  element.title = page.page; // a long ID is cut off
+  element.append(named(page, '_top'));
+  return {element};
+});
 
 new Live((kind, what) => {
-  if (kind === 'top') show(what.pages);
+  if (kind === 'top') items.arrange(what.pages);
+  const reason = kind === 'top' ? 'none' : {400: 'unknown', 409: 'missing'}[what?.code] ?? 'connecting';
   // A stale list is better than none, so show a notice only if the list is empty.
-  notice.textContent = list.children.length ? '' : kind === 'top' ? words.none : words[what?.code === 409 ? 'missing' : 'connecting'];
+  notice.textContent = list.children.length ? '' : words[reason];
 }).show(address.searchParams.get('view') ?? 'today');

@@ -35,12 +35,26 @@ export class Live {
       });
     }
     // EventSource reconnects on its own, but not after every kind of failure.
-    source.onerror = () => {
+    source.onerror = async () => {
+      const refused = source.readyState === EventSource.CLOSED;
       source.close();
-      this.tell('lost');
-      this.again();
+      const unknown = refused && await this.isUnknown();
+      if (source !== this.source) return;
+      if (unknown) {
+        this.end();
+        this.tell('problem', {code: 400});
+      } else {
+        this.tell('lost');
+        this.again();
+      }
     };
     this.lostIn(silence);
+  }
+
+  // isUnknown reports whether the calculator lacks the view. EventSource does not expose the status of a response.
+  async isUnknown() {
+    const response = await fetch('v1/top?n=1&view=' + encodeURIComponent(this.view)).catch(() => null);
+    return response?.status === 400;
   }
 
   lostIn(time) {

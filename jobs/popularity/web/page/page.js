@@ -9,7 +9,7 @@ const table = new Table(by('pages'));
 const histories = new Histories(render);
 const live = new Live(hear);
 
-let speech, view, top, state = 'connecting';
+let speech, view, top, received, state = 'connecting';
 
 // keep stores a selection in the URL, so that a shared link opens with the same selection.
 function keep(key, value) {
@@ -40,11 +40,12 @@ function choose(name) {
 function hear(kind, what) {
   if (kind === 'top') {
     top = what;
+    received = Date.now();
     state = top.stale ? 'stale' : 'live';
     table.note(top.pages);
     histories.want(top.pages.map((p) => p.page));
   } else if (kind === 'problem') {
-    state = what.code === 409 ? 'missing' : 'starting';
+    state = {400: 'unknown', 409: 'missing'}[what.code] ?? 'starting';
   } else {
     state = 'lost';
   }
@@ -56,11 +57,18 @@ function say(text) {
   if (by('notice').textContent !== text) by('notice').textContent = text;
 }
 
+// showAge continues the calculator's clock from the last ranking, because the browser's clock can be wrong.
+function showAge() {
+  const age = top?.latest && speech.age(top.latest, Date.parse(top.now) + Date.now() - received);
+  const text = age ? speech.words.latest(age) : '';
+  if (by('latest').textContent !== text) by('latest').textContent = text;
+}
+
 function render() {
   const {words} = speech;
   document.body.dataset.state = state;
   by('meaning').textContent = words['about ' + view] ?? '';
-  by('latest').textContent = top?.latest ? words.latest(speech.age(top.latest, top.asOf ?? Date.now())) : '';
+  showAge();
   say(state !== 'live' ? words[state] : top.incomplete ? words.incomplete : top.pages.length ? '' : words.none);
   table.show(top?.pages ?? [], histories, speech);
   by('current').textContent = top ? words.asOf(speech.time(top.asOf), speech.number(top.lag)) : '';
@@ -81,3 +89,4 @@ const chosen = radios.find((r) => r.value === address.searchParams.get('view')) 
 chosen.checked = true;
 speak(preferred(address));
 choose(chosen.value);
+setInterval(showAge, 1000);

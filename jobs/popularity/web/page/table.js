@@ -1,3 +1,4 @@
+import {Items} from './items.js';
 import {named} from './name.js';
 import {draw} from './spark.js';
 
@@ -28,24 +29,22 @@ function draft(name, className, attributes) {
 
 // Row displays one page. User input is always set as text, never as markup.
 class Row {
-  constructor() {
+  constructor(page) {
     this.rank = make('b');
     this.move = make('span', 'move');
-    this.id = make('span');
     this.bar = draft('svg', 'bar', {'aria-hidden': 'true'});
     this.rects = parts.map((part) => draft('rect', part, {height: '100%', y: 0}));
     this.bar.append(...this.rects);
     this.parts = make('span', 'parts');
     this.popularity = make('b');
     this.line = draft('svg', 'line', {viewBox: '0 0 100 20', preserveAspectRatio: 'none', role: 'img'});
-    const head = make('th', '', this.id, this.bar, this.parts);
+    const head = make('th', '', named(page), this.bar, this.parts);
     head.scope = 'row';
     this.element = make('tr', '', make('td', '', this.rank, this.move), head, make('td', '', this.popularity, this.line));
   }
 
   show(page, place, most, speech) {
     put(this.rank, String(place));
-    if (this.id.textContent !== page.page) this.id.replaceChildren(named(page));
     put(this.popularity, speech.number(page.popularity));
     put(this.parts, parts.map((part) => `${speech.words[part]} ${speech.number(page[part])}`).join(' · '));
     // A negative contribution shortens the bar and gets no segment.
@@ -80,8 +79,7 @@ class Row {
 // Table displays a ranking and the rank changes over the last minute.
 export class Table {
   constructor(body) {
-    this.body = body;
-    this.rows = [];
+    this.rows = new Items(body, (page) => new Row(page));
     this.forget();
   }
 
@@ -98,14 +96,12 @@ export class Table {
   show(pages, histories, speech) {
     const then = this.before[0]?.order ?? [];
     const most = Math.max(...pages.map((p) => Number(p.popularity)), 1e-9);
-    while (this.rows.length < pages.length) this.rows.push(new Row());
+    const rows = this.rows.arrange(pages);
     pages.forEach((page, i) => {
-      const row = this.rows[i], was = then.indexOf(page.page);
+      const row = rows[i], was = then.indexOf(page.page);
       row.show(page, i + 1, most, speech);
       row.moved(was < 0 ? null : was - i, speech);
       row.past(histories.of(page.page), speech);
-      if (!row.element.isConnected) this.body.append(row.element);
     });
-    for (const row of this.rows.slice(pages.length)) row.element.remove();
   }
 }

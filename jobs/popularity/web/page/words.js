@@ -16,6 +16,7 @@ const words = {
     stale: 'Kafka is not responding. The ranking may be out of date.',
     starting: 'The calculator is starting.',
     missing: 'The calculator does not retain the totals that this view requires.',
+    unknown: 'Unknown view.',
     none: 'No pages yet.',
     incomplete: 'This view may omit visits that had expired when the calculator was recovered.',
     latest: (age) => `Latest visit: ${age}.`,
@@ -40,6 +41,7 @@ const words = {
     stale: 'Kafka 没有响应，数据在其恢复之前保持不变。',
     starting: '计算程序正在启动。',
     missing: '计算程序没有保留此视图所需的数据。',
+    unknown: '未知的视图。',
     none: '还没有页面。',
     incomplete: '此视图可能缺少计算程序恢复时已过期的访问。',
     latest: (age) => `最近一次访问：${age}。`,
@@ -49,6 +51,9 @@ const words = {
     source: (topic, weights) => `主题 ${topic}；每次点击、每分钟停留、每个赞的权重为 ${weights}`,
   },
 };
+
+// The difference between two hosts' clocks that is ignored, in seconds.
+const tolerance = 5;
 
 export const languages = Object.keys(words);
 
@@ -81,11 +86,12 @@ export class Speech {
     return form.format(n);
   }
 
-  // age describes how long before now a time was, in the largest unit that fits.
+  // age describes how long before or after now a time is, in the largest unit that fits.
   age(time, now) {
-    const seconds = Math.max(0, (new Date(now) - new Date(time)) / 1000);
+    const ahead = (new Date(time) - now) / 1000, future = ahead > tolerance;
+    const seconds = future ? ahead : Math.max(0, -ahead);
     const [unit, size] = [['day', 86400], ['hour', 3600], ['minute', 60]].find(([, size]) => seconds >= size) ?? ['second', 1];
-    return new Intl.RelativeTimeFormat(this.language).format(-Math.floor(seconds / size), unit);
+    return new Intl.RelativeTimeFormat(this.language).format((future ? 1 : -1) * Math.floor(seconds / size), unit);
   }
 
   time(text) { return text ? this.clock.format(new Date(text)) : '–'; }

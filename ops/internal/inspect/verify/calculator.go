@@ -78,7 +78,7 @@ func checkCalculator(
 	r.fail(c.evalWatch(*w, limit)...)
 	recent := c.startRecent(ctx, job.Topic) // only now, because a new topic may just have received its first records
 	c.recountIncrements(ctx, client, w, r)
-	checkRejected(job, recent, r)
+	checkFormat(job, recent, r)
 	return w
 }
 

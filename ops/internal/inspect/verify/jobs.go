@@ -30,6 +30,7 @@ const (
 // page. It covers all retained records if time permits or with --recount-all, and otherwise only the
 // latest increments. Visits that have expired cannot be proved. The summary states how many records the totals omit.
 // A calculator that is catching up, or that waits for its `snapshot-interval`, passes.
+// It fails if most recent page ids begin with a space or a syslog header.
 // It warns if most recent records are rejected, and for 24 hours after a break in the input.
 // Spark and Go jobs that count the same topic must have equal totals at
 // equal offsets. The files of producers and Go calculators must also allow a restart.
@@ -53,7 +54,7 @@ func checkJobs(whole context.Context, c *checker, r *recorder) {
 		wg.Go(func() {
 			watches[i] = c.checkJob(ctx, job, reads[i].watch, r)
 			if reads[i].recent != nil {
-				checkRejected(job, reads[i].recent, r)
+				checkFormat(job, reads[i].recent, r)
 			}
 		})
 	}
