@@ -34,6 +34,9 @@ type Receipt struct {
 	Pause Pause `json:"pause"`
 	// Latency is the 99th percentile of the time that a record took to be acknowledged. It is omitted in receipts of earlier versions.
 	Latency Latency `json:"p99Latency,omitzero"`
+	// DisconnectedSeconds is how long the workstation was asleep, or reached no machine. Pause and Latency exclude that
+	// time, so they can miss a pause of the cluster during it.
+	DisconnectedSeconds float64 `json:"disconnectedSeconds,omitempty"`
 	// Unread explains why some records could not be read at the end. It is empty if the read completed.
 	Unread string `json:"unread,omitempty"`
 }
@@ -105,6 +108,10 @@ func (r Receipt) String() string {
 	parts = append(parts, r.Pause.String())
 	if r.Latency != (Latency{}) {
 		parts = append(parts, r.Latency.String())
+	}
+	if r.DisconnectedSeconds > 0 {
+		length := Pause{Seconds: r.DisconnectedSeconds}.length()
+		parts = append(parts, "not measured while the workstation was disconnected for "+length)
 	}
 	return strings.Join(parts, ", ")
 }

@@ -25,6 +25,7 @@ type lane struct {
 	topic  string
 	id     int32
 	doing  func() receipt.Pause
+	link   *link
 	// waiters receives a channel from each health gate that wants a new record. The channel is closed once that
 	// record is acknowledged.
 	waiters chan chan struct{}
@@ -76,23 +77,22 @@ func (l *lane) pendingWaiter() chan struct{} {
 func (l *lane) send(ctx context.Context) bool {
 	began, doing := time.Now(), l.doing()
 	l.set(began, nil)
-	defer func() {
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		if doing.Seconds = float64(time.Since(began).Milliseconds()) / 1000; doing.Seconds >= l.longest.Seconds {
-			l.longest = doing
-		}
-	}()
+	defer func() { l.measure(began, doing) }()
 	for {
 		l.mu.Lock()
 		number := l.ledger.Next()
 		l.mu.Unlock()
 		offset, err := l.produce(number)
 		if err == nil {
+			l.link.responded()
+			latency, interrupted := l.link.connectedFor(began)
 			l.mu.Lock()
 			defer l.mu.Unlock()
 			l.ledger.Acknowledged(offset)
-			l.failed, l.during = nil, append(l.during, time.Since(began))
+			l.failed = nil
+			if !interrupted {
+				l.during = append(l.during, latency)
+			}
 			return true
 		}
 		l.set(began, err)
@@ -100,6 +100,22 @@ func (l *lane) send(ctx context.Context) bool {
 			return false
 		}
 		_ = l.client.RefreshMetadata(l.topic) // a failure surfaces in the next send
+		if _, interrupted := l.link.connectedFor(began); interrupted {
+			l.measure(began, doing)
+			// The time for reconnecting is not the cluster's either.
+			began, doing = time.Now(), l.doing()
+		}
+	}
+}
+
+// measure records a pause from began until now, or until an outage of the workstation.
+func (l *lane) measure(began time.Time, pause receipt.Pause) {
+	length, _ := l.link.connectedFor(began)
+	pause.Seconds = float64(length.Milliseconds()) / 1000
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if pause.Seconds >= l.longest.Seconds {
+		l.longest = pause
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -18,6 +19,7 @@ import (
 	"weir/provision/fleet/rollout"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/procedure/receipt"
+	"weir/provision/remote"
 	"weir/provision/remote/parallel"
 	"weir/provision/remote/timeout"
 )
@@ -67,6 +69,7 @@ type Probe struct {
 	stop   context.CancelFunc
 	ended  sync.WaitGroup
 	lanes  []*lane
+	link   *link
 
 	topic      string
 	partitions int
@@ -113,16 +116,18 @@ func (p *Probe) begin(ctx context.Context, machine string) error {
 	if err != nil {
 		return errors.Join(err, p.remove(ctx, p.topic))
 	}
-	p.start(context.WithoutCancel(ctx), client)
+	p.start(context.WithoutCancel(ctx), client, p.Admin.Machines().All)
 	// Ignore failures, because the change may be what repairs the cluster.
 	_ = parallel.Each(p.lanes, func(l *lane) error { return l.begin(ctx, (baselineRecords+p.partitions-1)/p.partitions) })
 	return nil
 }
 
-// brokerDown reports whether the machine's broker is not registered in the cluster.
+// brokerDown reports whether the machine's broker is not registered in the cluster, or is out of sync. It could not
+// serve a canary partition, which would then block its restart.
 func (p *Probe) brokerDown(v cluster.View, machine string) bool {
 	id, has := p.Brokers[machine]
-	return has && v.Brokers[id] == ""
+	lags := func(at cluster.Partition) bool { return slices.Contains(v.Lagging(at), id) }
+	return has && (v.Brokers[id] == "" || slices.ContainsFunc(v.Partitions, lags))
 }
 
 // Begins reports whether the probe will run during a rolling change of the given machines. It does if at least
@@ -132,11 +137,14 @@ func (p *Probe) Begins(v cluster.View, machines []string) bool {
 }
 
 // start starts producing to all partitions.
-func (p *Probe) start(ctx context.Context, client sarama.Client) {
+func (p *Probe) start(ctx context.Context, client sarama.Client, machines []remote.Runner) {
 	ctx, p.stop = context.WithCancel(ctx)
 	p.client = client
+	p.link = newLink(ctx)
+	p.watchLink(ctx, machines)
 	for i := range p.partitions {
 		l := &lane{client: client, topic: p.topic, id: int32(i), doing: p.now, waiters: make(chan chan struct{})}
+		l.link = p.link
 		p.lanes = append(p.lanes, l)
 		p.ended.Go(func() { l.write(ctx, pace(p.partitions)) })
 	}
@@ -186,7 +194,7 @@ func (p *Probe) Holds(ctx context.Context) error {
 	}
 	return parallel.Each(p.lanes, func(l *lane) error {
 		if err := l.awaitAck(ctx); err != nil {
-			return err
+			return p.unlessDeleted(ctx, err)
 		}
 		return l.verify(ctx)
 	})
@@ -217,16 +225,18 @@ func (p *Probe) finish(ctx context.Context) (*receipt.Receipt, error) {
 	defer cancel()
 	p.stop()
 	p.ended.Wait()
+	disconnected := p.link.disconnected()
 	err := parallel.Each(p.lanes, func(l *lane) error {
 		defer l.closeReader()
 		l.ledger.Rewind()
-		return rollout.Wait(ctx, timeout.Scaled(ctx, endTimeout), l.verify, func(error) {
+		verify := func(ctx context.Context) error { return p.unlessDeleted(ctx, l.verify(ctx)) }
+		return rollout.Wait(ctx, timeout.Scaled(ctx, endTimeout), verify, func(error) {
 			_ = l.client.RefreshMetadata(l.topic) // leadership moves back to the preferred replicas at the end of a change
 		})
 	})
 	_ = p.client.Close() // all reads are done, so a close error is harmless
 	p.client = nil
-	var r receipt.Receipt
+	r := receipt.Receipt{DisconnectedSeconds: float64(disconnected.Milliseconds()) / 1000}
 	var before, during []time.Duration
 	for _, l := range p.lanes {
 		before, during = append(before, l.before...), append(during, l.during...)
@@ -240,7 +250,7 @@ func (p *Probe) finish(ctx context.Context) (*receipt.Receipt, error) {
 		return &r, lost
 	}
 	if err != nil {
-		r.Unread = err.Error()
+		r.Unread, _, _ = strings.Cut(err.Error(), "\n") // the partitions usually fail for the same reason
 	}
 	return &r, nil
 }

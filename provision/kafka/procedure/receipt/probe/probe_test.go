@@ -16,12 +16,13 @@ import (
 	"weir/provision/fleet/rollout"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/remote"
 )
 
 // watch starts a probe that produces to the fake broker.
-func watch(t *testing.T, k *fakeBroker) *Probe {
+func watch(t *testing.T, k *fakeBroker, machines ...remote.Runner) *Probe {
 	p := &Probe{topic: "kept", partitions: 1}
-	p.start(t.Context(), k.client())
+	p.start(t.Context(), k.client(), machines)
 	t.Cleanup(func() {
 		if p.client != nil {
 			p.stop()
