@@ -81,6 +81,11 @@ type period struct {
 func NewMeter(now time.Time, stall time.Duration) *Meter {
 	// The window grows with a timeout that is scaled for a slow host, because bursts are then further apart.
 	window := max(min(rateWindow, stall/minWindows), stall/(StallTimeout/rateWindow))
+	return NewWindowMeter(now, window)
+}
+
+// NewWindowMeter returns a Meter that starts at now and evaluates the progress after each window.
+func NewWindowMeter(now time.Time, window time.Duration) *Meter {
 	return &Meter{window: window, lastProgress: now, completions: map[itemKey]int{}}
 }
 

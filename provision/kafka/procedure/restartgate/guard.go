@@ -101,6 +101,7 @@ func (r Roll) checkCluster(ctx context.Context, machine string) error {
 	seen, unreachable := r.Admin.ExcludeUnreachable(ctx, v, id)
 	warn, err := r.evaluateStop(seen, machine)
 	if err != nil {
+		r.measureLag(ctx, seen)
 		return errors.Join(unreachable, r.losses().Explain(ctx, seen, err))
 	}
 	if err := r.checkVote(ctx, seen, machine, id); err != nil {
@@ -155,6 +156,9 @@ func (r Roll) evaluateStop(v cluster.View, machine string) (warn health.Findings
 	if _, registered := v.Brokers[id]; !registered {
 		return nil, nil
 	}
+	if r.needsRestart(v, id) {
+		return evaluateStuck(v, id)
+	}
 	warn, block := v.CanStop(id)
 	if !r.AllowUnderReplicated {
 		if err := r.checkElections(v.Partitions); err != nil {
@@ -165,7 +169,7 @@ func (r Roll) evaluateStop(v cluster.View, machine string) (warn health.Findings
 	if len(block) > 0 {
 		block = append(r.laggingBrokers(v), block...)
 	}
-	return warn, block.Err()
+	return warn, r.explainStuckFollowers(v, machine, id, block.Err())
 }
 
 // laggingBrokers names the brokers that are out of sync, which a list of hundreds of partitions would not reveal.

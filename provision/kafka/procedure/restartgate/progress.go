@@ -8,10 +8,12 @@ import (
 )
 
 // TrackCatchUp makes the gate that ctx belongs to wait for as long as the nodes are catching up.
-func (r Roll) TrackCatchUp(ctx context.Context) {
+func (r Roll) TrackCatchUp(ctx context.Context) { r.catchingUp().Track(ctx) }
+
+func (r Roll) catchingUp() catchup.Nodes {
 	nodes := catchup.Nodes{Admin: r.Admin, Machines: r.Machines(), On: map[string]remote.Runner{}}
 	for machine, disk := range r.Disks {
 		nodes.On[machine] = disk.Machine
 	}
-	nodes.Track(ctx)
+	return nodes
 }

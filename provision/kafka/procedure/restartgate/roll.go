@@ -74,6 +74,8 @@ type Roll struct {
 
 	// stalled holds the leaders that must restart before their followers can rejoin the ISR.
 	stalled map[int32]bool
+	// lag finds the brokers that must restart before they can rejoin the ISR themselves.
+	lag *lagMeter
 	// partial is true if the change skips some machines, which may be down.
 	partial bool
 	// unskipped is Brokers with those machines.
@@ -84,6 +86,7 @@ type Roll struct {
 // until the caller adds a declaration, beginning with Mode. k needs only the nodes and the limits on restarts and rebuilds.
 func New(admin *cluster.Admin, k inventory.Kafka, disks map[string]storage.Disk, network peers.Network, warn func(machine string, f health.Findings)) Roll {
 	r := Roll{Admin: admin, Brokers: k.Brokers, BrokerOnly: k.BrokerOnly, Batching: Batching{Max: k.MaxConcurrentRestarts}, Disks: disks, Peers: network, Warn: warn}
+	r.lag = &lagMeter{}
 	r.Rebuilds = &rebuild.Supervisor{
 		Admin: admin, Throttle: k.RebuildThrottle, StandingRate: k.Throttles[adminapi.FollowerRate], Brokers: k.Brokers, Disks: disks,
 		Warn: func(machine, text string) { warn(machine, health.Findings{{Subject: "rebuild", Found: text}}) },
@@ -297,6 +300,8 @@ func (r Roll) OrderBy(v cluster.View, pending []string, last string, follows fun
 			return rollout.First, "it is being removed"
 		case !registered:
 			return rollout.First, "its broker is not registered"
+		case r.needsRestart(v, id):
+			return rollout.First, "its broker is out of sync and makes no progress"
 		case follows != nil && !follows(machine):
 			return rollout.First, "its controller is not caught up"
 		case id == v.Controller:

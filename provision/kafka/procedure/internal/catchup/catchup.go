@@ -45,7 +45,7 @@ func (n Nodes) replication(ctx context.Context) (progress.Report, error) {
 	if err != nil {
 		return progress.Report{}, err
 	}
-	report := n.replicas(ctx, v)
+	report := n.Replicas(ctx, v)
 	report.Work = append(n.metadata(v), report.Work...)
 	return report, nil
 }

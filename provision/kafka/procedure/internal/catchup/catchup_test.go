@@ -52,7 +52,7 @@ func TestReplicas(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	report := Nodes{Admin: admin, Machines: machines}.replicas(t.Context(), v)
+	report := Nodes{Admin: admin, Machines: machines}.Replicas(t.Context(), v)
 	want := map[string]map[string]progress.Item{
 		"catch-up of broker 2 on b": {"t-0": {Done: 40, Total: 100}, "t-1": {Total: 200}},
 		"catch-up of broker 3 on c": {"t-0": {Total: 100, Unknown: true}},

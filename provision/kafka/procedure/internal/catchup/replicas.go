@@ -13,8 +13,8 @@ import (
 	"weir/provision/remote/parallel"
 )
 
-// replicas measures the out-of-sync replicas of each broker against their leaders.
-func (n Nodes) replicas(ctx context.Context, v cluster.View) (report progress.Report) {
+// Replicas measures the out-of-sync replicas of each broker against their leaders.
+func (n Nodes) Replicas(ctx context.Context, v cluster.View) (report progress.Report) {
 	lagging, involved := map[int32][]cluster.Partition{}, map[int32][]cluster.Partition{}
 	for _, p := range v.With(cluster.Partition.UnderReplicated) {
 		for _, id := range p.Replicas {
