@@ -43,7 +43,7 @@ func startJobHost(t *testing.T, name string) *jobHost {
 }
 
 func (m *jobHost) serve(channel ssh.Channel, _ <-chan struct{}) {
-	const held = "  p=$2\ndone\n" // end of the lock script, whose stdin stays open
+	const held = "\ndisconnect $$\n" // end of the lock script, whose stdin stays open
 	var script strings.Builder
 	chunk := make([]byte, 32<<10)
 	for !strings.HasSuffix(script.String(), held) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"weir/provision/fleet/lockset"
 	"weir/provision/fleet/rollout"
 )
 
@@ -52,6 +53,9 @@ func Only(applies func(machine string) bool, actions ...Action) (all []Action) {
 
 func perform(ctx context.Context, actions []Action, machines ...string) error {
 	for _, a := range actions {
+		if err := lockset.Check(ctx); err != nil { // not Renew, because the action may rely on an earlier check
+			return err
+		}
 		if err := a.Do(ctx, machines); err != nil {
 			return err
 		}
@@ -81,7 +85,7 @@ func (a Around) Run(ctx context.Context, check func(context.Context) error, mach
 	}
 	err := check(ctx)
 	if blocked, ok := errors.AsType[*blockedError](err); ok {
-		if failed := blocked.unblock(ctx); failed != nil {
+		if failed := perform(ctx, []Action{OnCluster("", blocked.unblock)}); failed != nil {
 			return errors.Join(failed, err)
 		}
 	}

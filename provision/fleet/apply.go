@@ -7,9 +7,12 @@ import (
 	"maps"
 	"slices"
 
+	"weir/provision/fleet/lockset"
 	"weir/provision/fleet/rollout"
 	"weir/provision/machine"
 	"weir/provision/machine/mount"
+	"weir/provision/message/hint"
+	"weir/provision/remote"
 )
 
 // Change holds the safety checks for the disruptive part of a change, and the callbacks that report its
@@ -64,7 +67,7 @@ func (f *Fleet) Apply(ctx context.Context, targets map[string]Target, change Cha
 	targets, later := f.deferUnreachable(ctx, targets, change)
 	all := maps.Clone(targets)
 	maps.Copy(all, reachable)
-	unlock, err := f.lock(ctx, all)
+	ctx, unlock, err := f.lock(ctx, all)
 	if err != nil {
 		return err
 	}
@@ -111,6 +114,9 @@ func (f *Fleet) Apply(ctx context.Context, targets map[string]Target, change Cha
 		return err
 	}
 	if err := f.try(ctx, all, plans, change); err != nil {
+		return err
+	}
+	if err := lockset.Renew(ctx); err != nil {
 		return err
 	}
 	plans, last, err := f.runIntermediateSteps(ctx, targets, reachable, plans, change)
@@ -203,6 +209,9 @@ func (f *Fleet) try(ctx context.Context, targets map[string]Target, plans map[st
 }
 
 func (f *Fleet) phase(ctx context.Context, targets map[string]Target, plans map[string]machine.Plan, phase machine.Phase, change Change) error {
+	if err := lockset.Renew(ctx); err != nil {
+		return err
+	}
 	return f.each(targets, func(name string, _ Target) error {
 		return f.run(ctx, targets[name], plans[name], phase, change)
 	})
@@ -212,16 +221,20 @@ func (f *Fleet) run(ctx context.Context, t Target, p machine.Plan, phase machine
 	if len(p.In(phase)) == 0 {
 		return nil
 	}
-	if err := f.checkLock(p.Machine); err != nil {
-		return err
-	}
 	// A rolling restart can reach a machine hours after it was observed.
 	if dirs := t.State.DataDirs(); phase == machine.Switch && len(dirs) > 0 && p.Starts() {
 		if err := mount.Check(ctx, f.Pool.On(t.Host), dirs...); err != nil {
 			return err
 		}
 	}
-	return machine.Apply(ctx, f.Pool.On(t.Host), p, phase, change.Packs, change.Step)
+	if err := lockset.CheckMachine(ctx, p.Machine); err != nil {
+		return err
+	}
+	err := machine.Apply(ctx, f.Pool.On(t.Host), p, phase, change.Packs, change.Step)
+	if errors.As(err, new(*remote.LostError)) {
+		return hint.Wrap(err, "this run has lost the lock with the connection; rerun the command to resume")
+	}
+	return err
 }
 
 // switchOver runs the switch phase. It first stops the machines that are being replaced. It then starts all

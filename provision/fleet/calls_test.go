@@ -153,7 +153,7 @@ func TestSwitchOver_GatesDataDeletionOnUninstalledMachine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newStage(t)
 		targets := maps.Clone(s.targets)
-		unlock, err := s.lock(t.Context(), targets)
+		ctx, unlock, err := s.lock(t.Context(), targets)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -161,7 +161,7 @@ func TestSwitchOver_GatesDataDeletionOnUninstalledMachine(t *testing.T) {
 		change := s.remove(s.change(), "b", true)
 		change.Step = func(machine.Event) { s.note("deleted") }
 		plan := machine.Plan{Machine: "b", Steps: []machine.Step{{Phase: machine.Switch, Action: machine.Remove, Kind: "data", Target: "/var/lib/test"}}}
-		if err := s.switchOver(t.Context(), targets, map[string]machine.Plan{"b": plan}, s.recorder, change); err != nil {
+		if err := s.switchOver(ctx, targets, map[string]machine.Plan{"b": plan}, s.recorder, change); err != nil {
 			t.Fatal(err)
 		}
 		before, _, deleted := strings.Cut(strings.Join(s.log.lines, "\n"), "deleted")

@@ -95,7 +95,7 @@ func TestApply_UnlocksDeferredMachines(t *testing.T) {
 		if deferred["here"] == nil || here.requests() != "lock observe" {
 			t.Fatalf("deferred %v after the scripts %q, want that here was locked and then deferred without a change", deferred, here.requests())
 		}
-		if !f.mutex("here").TryLock() || f.held["here"] != nil {
+		if !f.mutex("here").TryLock() || here.isLocked() {
 			t.Error("the deferred machine is still locked")
 		}
 	})

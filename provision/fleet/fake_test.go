@@ -26,6 +26,10 @@ type fakeMachine struct {
 	mu sync.Mutex
 	// holder is the current holder of the machine's lock, or empty if it is free.
 	holder string
+	// alias makes the lock held by the same run under another name.
+	alias bool
+	// locked is true while a session holds the lock.
+	locked bool
 	arch   string
 	// broken makes the first modifying script fail.
 	broken bool
@@ -64,7 +68,7 @@ func (m *fakeMachine) set(change func(*fakeMachine)) {
 }
 
 // lockScriptEnd is the end of the lock script, whose stdin stays open afterwards.
-const lockScriptEnd = "  p=$2\ndone\n"
+const lockScriptEnd = "\ndisconnect $$\n"
 
 func (m *fakeMachine) handle(channel ssh.Channel, _ <-chan struct{}) {
 	var script strings.Builder
@@ -114,16 +118,28 @@ func (m *fakeMachine) handle(channel ssh.Channel, _ <-chan struct{}) {
 
 func (m *fakeMachine) lock(channel ssh.Channel) {
 	m.mu.Lock()
-	holder := m.holder
+	holder, alias := m.holder, m.alias
 	m.mu.Unlock()
+	if alias {
+		m.respond(channel, "lock", "alias\n", 0)
+		return
+	}
 	if holder != "" {
 		m.respond(channel, "lock", "held 60 2 "+holder+"\n", 0)
 		return
 	}
 	m.record("lock")
+	m.set(func(m *fakeMachine) { m.locked = true })
 	_, _ = channel.Write([]byte("locked\n"))
 	_, _ = io.Copy(io.Discard, channel) // block until the lock is released
+	m.set(func(m *fakeMachine) { m.locked = false })
 	exit(channel, 0)
+}
+
+func (m *fakeMachine) isLocked() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.locked
 }
 
 // reboot simulates a reboot by changing the boot ID and dropping all connections.

@@ -6,11 +6,8 @@ package fleet
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 
 	"weir/provision/machine"
@@ -30,7 +27,8 @@ type Fleet struct {
 
 	mu   sync.Mutex
 	busy map[string]*sync.Mutex
-	held map[string]*machine.Lock
+	// runID is [machine.Claim.Run].
+	runID string
 
 	observeQueue observeQueue
 }
@@ -66,83 +64,6 @@ func (f *Fleet) Observe(ctx context.Context, targets map[string]Target) map[stri
 // each calls do concurrently for every target and joins the errors in name order.
 func (f *Fleet) each(targets map[string]Target, do func(name string, t Target) error) error {
 	return parallel.Each(slices.Sorted(maps.Keys(targets)), func(name string) error { return do(name, targets[name]) })
-}
-
-// lock locks all targets, first against other operations in this process and then on the machines. The
-// in-process locks are taken in name order to avoid deadlocks.
-func (f *Fleet) lock(ctx context.Context, targets map[string]Target) (unlock func(), err error) {
-	names := slices.Sorted(maps.Keys(targets))
-	for _, name := range names {
-		f.mutex(name).Lock()
-	}
-	unlock = func() {
-		_ = parallel.Each(names, func(name string) error { // the caller may have changed targets since
-			f.release(name)
-			f.mutex(name).Unlock()
-			return nil
-		})
-	}
-	err = f.each(targets, func(name string, t Target) error {
-		l, err := machine.Acquire(ctx, f.Pool.On(t.Host), f.Holder)
-		if locked, ok := errors.AsType[*machine.LockedError](err); ok && locked.Holder == f.Holder {
-			return &machine.Refusal{Machine: name, Reasons: []machine.Reason{{
-				Check: machine.CheckName, Found: "this run has already locked the same host under another name", Expected: "each host to be declared only once",
-				Next: "check the addresses of " + strings.Join(names, ", "),
-			}}}
-		}
-		if err != nil {
-			return err
-		}
-		f.mu.Lock()
-		defer f.mu.Unlock()
-		if f.held == nil {
-			f.held = map[string]*machine.Lock{}
-		}
-		f.held[name] = l
-		return nil
-	})
-	if err != nil {
-		unlock()
-		return nil, fmt.Errorf("no changes were made: %w", err)
-	}
-	return unlock, nil
-}
-
-func (f *Fleet) release(name string) {
-	f.mu.Lock()
-	l := f.held[name]
-	delete(f.held, name)
-	f.mu.Unlock()
-	if l != nil {
-		l.Release()
-	}
-}
-
-// checkLock returns an error if a machine's lock has been lost. The pool redials a broken connection, but that
-// does not reacquire the lock.
-func (f *Fleet) checkLock(name string) error {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return f.held[name].Lost()
-}
-
-// holdsLock reports whether a machine's lock has been acquired, and has been neither released nor lost.
-func (f *Fleet) holdsLock(name string) bool {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return f.held[name] != nil && f.held[name].Lost() == nil
-}
-
-func (f *Fleet) mutex(name string) *sync.Mutex {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.busy == nil {
-		f.busy = map[string]*sync.Mutex{}
-	}
-	if f.busy[name] == nil {
-		f.busy[name] = &sync.Mutex{}
-	}
-	return f.busy[name]
 }
 
 // observeQueue batches concurrent observations of one machine into a single script. A machine with four

@@ -87,7 +87,7 @@ func TestCheckIdentity_RejectsOneMachineUnderTwoNames(t *testing.T) {
 
 	m := startFake(t, "m1")
 	f, targets := fleetOf(t, m)
-	m.set(func(m *fakeMachine) { m.holder = f.Holder })
+	m.set(func(m *fakeMachine) { m.alias = true })
 	err := f.Apply(t.Context(), targets, Change{})
 	if _, ok := errors.AsType[*machine.Refusal](err); !ok || !strings.Contains(err.Error(), "check the addresses of m1") {
 		t.Errorf("where this run has the lock already: got %v, want the addresses refused", err)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"weir/provision/fleet/lockset"
 	"weir/provision/fleet/rollout"
 	"weir/provision/remote"
 	"weir/provision/remote/parallel"
@@ -98,6 +99,7 @@ func (f *Fleet) attachPacing(ctx context.Context, r *rollout.Rollout, p Pacing) 
 		}
 		return err
 	}
-	r.Pacing.Due, err = f.DueHooks(ctx, p, slices.DeleteFunc(slices.Clone(machines), func(name string) bool { return !f.holdsLock(name) }))
+	locked := slices.DeleteFunc(slices.Clone(machines), func(name string) bool { return !lockset.Has(ctx, name) })
+	r.Pacing.Due, err = f.DueHooks(ctx, p, locked)
 	return err
 }

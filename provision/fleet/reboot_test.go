@@ -93,33 +93,6 @@ func TestRestart_RelocksEachMachineOfBatchOnce(t *testing.T) {
 	})
 }
 
-// disconnecting is a guard during whose gate a machine's connections drop.
-type disconnecting struct {
-	backwards
-	machine *fakeMachine
-}
-
-func (g disconnecting) CanStop(context.Context, string) error {
-	g.machine.server.DropConnections()
-	synctest.Wait()
-	return nil
-}
-
-func TestRestart_DoesNotRebootAfterLockIsLost(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		a := startFake(t, "a")
-		a.boot = firstBoot
-		f, targets := fleetOf(t, a)
-		err := f.Restart(t.Context(), hostsOf(targets), Restart{
-			Pending: []string{"a"}, Guard: disconnecting{backwards{calls: new([]string)}, a}, Timeout: time.Minute,
-			Reboots: &Reboots{Since: map[string]string{"a": firstBoot}, Start: func(context.Context, string) error { return nil }},
-		})
-		if err == nil || !strings.Contains(err.Error(), "lost the lock") || a.requests() != "lock" {
-			t.Errorf("got %v and the scripts %q, want a lost lock and no reboot", err, a.requests())
-		}
-	})
-}
-
 // timeoutWith returns a short timeout if a machine is stuck, and a long one otherwise.
 func timeoutWith(stuck string) time.Duration {
 	if stuck != "" {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"weir/provision/fleet/lockset"
 	"weir/provision/machine"
 	"weir/provision/remote/parallel"
 )
@@ -17,7 +18,7 @@ func (f *Fleet) Remove(ctx context.Context, targets map[string]Target, deleteDat
 	if left != nil {
 		targets = f.reachableTargets(ctx, targets, left)
 	}
-	unlock, err := f.lock(ctx, targets)
+	ctx, unlock, err := f.lock(ctx, targets)
 	if err != nil {
 		return err
 	}
@@ -69,6 +70,9 @@ func (f *Fleet) stopQuorumUsers(ctx context.Context, targets map[string]Target, 
 		})
 	}
 	stop := func(servers []server, kill bool) error {
+		if err := lockset.Renew(ctx); err != nil {
+			return err
+		}
 		return parallel.Each(servers, func(s server) error {
 			return machine.StopUnit(ctx, f.Pool.On(targets[s.machine].Host), s.unit, kill)
 		})

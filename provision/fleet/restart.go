@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"weir/provision/fleet/lockset"
 	"weir/provision/fleet/rollout"
 	"weir/provision/machine"
 	"weir/provision/machine/process"
@@ -59,7 +60,7 @@ func (f *Fleet) Restart(ctx context.Context, hosts map[string]remote.Host, r Res
 			return err
 		}
 	}
-	return f.Locked(ctx, hosts, func() error {
+	return f.Locked(ctx, hosts, func(ctx context.Context) error {
 		if r.OnStart != nil {
 			r.OnStart()
 		}
@@ -80,21 +81,7 @@ func serialized(observe func(rollout.Event)) func(rollout.Event) {
 	}
 }
 
-// Locked calls do while holding the locks of all hosts.
-func (f *Fleet) Locked(ctx context.Context, hosts map[string]remote.Host, do func() error) error {
-	targets := make(map[string]Target, len(hosts))
-	for name, h := range hosts {
-		targets[name] = Target{Host: h}
-	}
-	unlock, err := f.lock(ctx, targets)
-	if err != nil {
-		return err
-	}
-	defer unlock()
-	return do()
-}
-
-// RestartLocked is like [Fleet.Restart] for a caller that has locked the pending machines.
+// RestartLocked is like [Fleet.Restart] for a caller whose context carries the locks of the pending machines.
 func (f *Fleet) RestartLocked(ctx context.Context, hosts map[string]remote.Host, r Restart) error {
 	g := r.Guard
 	all := maps.Clone(hosts)
@@ -111,7 +98,6 @@ func (f *Fleet) RestartLocked(ctx context.Context, hosts map[string]remote.Host,
 	}
 	if r.Reboots != nil {
 		roll.Switch = func(ctx context.Context, name string) error { return f.reboot(ctx, hosts[name], r, name) }
-		roll.Switched = func(ctx context.Context) error { return f.relock(ctx, hosts) }
 	}
 	attachGates(&roll, g)
 	if r.Diagnose != nil {
@@ -169,10 +155,6 @@ func serversToRestore(plan machine.Plan, stopped *rollout.Error) []process.Java 
 	return nil
 }
 
-// relockTimeout is longer than a machine keeps a lock for a dead connection that it still considers open, such
-// as one tunneled through the rebooted machine.
-const relockTimeout = time.Minute
-
 // Reboots configures a rolling restart to reboot whole machines.
 type Reboots struct {
 	// Since holds each machine's [machine.Boot] ID from the start of the rolling restart. A machine whose ID
@@ -202,9 +184,9 @@ func (f *Fleet) awaitUnreachable(ctx context.Context, hosts map[string]remote.Ho
 }
 
 // reboot reboots a machine, unless it has already rebooted since the rolling restart began. It returns once the
-// machine is reachable, and leaves a machine that it has rebooted unlocked.
+// machine is reachable, and leaves a machine that it has rebooted unlocked until the next gate.
 func (f *Fleet) reboot(ctx context.Context, host remote.Host, r Restart, name string) error {
-	if err := f.checkLock(name); err != nil {
+	if err := lockset.CheckMachine(ctx, name); err != nil {
 		return err
 	}
 	began, on, since := time.Now(), f.Pool.On(host), r.Reboots.Since[name]
@@ -233,7 +215,7 @@ func (f *Fleet) reboot(ctx context.Context, host remote.Host, r Restart, name st
 		step := machine.Step{Phase: machine.Switch, Action: machine.Restart, Kind: "machine", Target: name}
 		r.Step(machine.Event{Machine: name, Step: step, Took: time.Since(began)})
 	}
-	f.release(name) // its connection may not have noticed the reboot yet
+	lockset.Drop(ctx, name) // its connection may not have noticed the reboot yet
 	return nil
 }
 
@@ -253,26 +235,4 @@ func (r Restart) untilBooted(ctx context.Context, name string, condition func(co
 		return fmt.Errorf("machine %s has not rebooted: %w; to see what is blocking the shutdown, run systemctl list-jobs on it", name, late)
 	}
 	return ExplainUnreachable(fmt.Errorf("machine %s did not come back after the reboot: %w; check its console for a BIOS or disk encryption prompt", name, late))
-}
-
-// relock reacquires the locks that were lost with their connections, on the rebooted machines and on
-// machines that are reached through them.
-func (f *Fleet) relock(ctx context.Context, hosts map[string]remote.Host) error {
-	return parallel.Each(slices.Sorted(maps.Keys(hosts)), func(name string) error {
-		if f.holdsLock(name) {
-			return nil
-		}
-		return rollout.Wait(ctx, timeout.Scaled(ctx, relockTimeout), func(context.Context) error {
-			// Use the outer context, because the lock would be released when the wait's context ends.
-			l, err := machine.Acquire(ctx, f.Pool.On(hosts[name]), f.Holder)
-			if err != nil {
-				return err
-			}
-			f.release(name)
-			f.mu.Lock()
-			defer f.mu.Unlock()
-			f.held[name] = l
-			return nil
-		}, nil)
-	})
 }

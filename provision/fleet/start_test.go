@@ -188,7 +188,7 @@ func (g preceding) Actions() Actions {
 // remove.
 func TestSwitchOver_SkipsJoinedIfNothingStarts(t *testing.T) {
 	f, targets := fleetOf(t, startFake(t, "a"), startFake(t, "b"))
-	unlock, err := f.lock(t.Context(), targets)
+	ctx, unlock, err := f.lock(t.Context(), targets)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -210,7 +210,7 @@ func TestSwitchOver_SkipsJoinedIfNothingStarts(t *testing.T) {
 		t.Fatalf("a is to restart, and b to lose a file: got %v and %v", plans["a"].Steps, plans["b"].Steps)
 	}
 	var calls []string
-	if err := f.switchOver(t.Context(), targets, plans, neverJoined{backwards{calls: &calls}}, Change{}); err != nil {
+	if err := f.switchOver(ctx, targets, plans, neverJoined{backwards{calls: &calls}}, Change{}); err != nil {
 		t.Error(err)
 	}
 	if want := []string{"before a", "before a", "after a", "healthy"}; !slices.Equal(calls, want) {
@@ -218,11 +218,11 @@ func TestSwitchOver_SkipsJoinedIfNothingStarts(t *testing.T) {
 	}
 	calls = nil
 	gates := preceding{backwards{calls: &calls}}
-	if err := f.switchOver(t.Context(), targets, plans, gates, Change{}); err != nil || len(calls) == 0 || calls[0] != "before the first" {
+	if err := f.switchOver(ctx, targets, plans, gates, Change{}); err != nil || len(calls) == 0 || calls[0] != "before the first" {
 		t.Errorf("asked %q (error %v); want what comes before the first restart to be first", calls, err)
 	}
 	calls, plans["a"] = nil, machine.Plan{Machine: "a"}
-	if err := f.switchOver(t.Context(), targets, plans, gates, Change{}); err != nil || slices.Contains(calls, "before the first") {
+	if err := f.switchOver(ctx, targets, plans, gates, Change{}); err != nil || slices.Contains(calls, "before the first") {
 		t.Errorf("asked %q (error %v), and nothing restarts", calls, err)
 	}
 }

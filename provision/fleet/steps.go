@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"weir/provision/fleet/lockset"
 	"weir/provision/fleet/rollout"
 	"weir/provision/machine"
 	"weir/provision/remote"
@@ -96,6 +97,9 @@ func withEvents(change Change, text string, do func() error) error {
 }
 
 func (f *Fleet) advance(ctx context.Context, s Step, targets, reachable map[string]Target, change Change) error {
+	if err := lockset.Check(ctx); err != nil { // not Renew, because the step follows from an earlier observation
+		return err
+	}
 	all := maps.Clone(targets)
 	maps.Copy(all, reachable)
 	if s.Do != nil {

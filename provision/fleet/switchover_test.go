@@ -73,7 +73,7 @@ func TestSwitchOver_FixesCrashLoopBeforeGates(t *testing.T) {
 		}}
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()
-		unlock, err := f.lock(ctx, targets)
+		ctx, unlock, err := f.lock(ctx, targets)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -116,7 +116,7 @@ func TestSwitchOver_FixesLateCrashInUnresponsiveCluster(t *testing.T) {
 		}}
 		ctx, cancel := context.WithTimeout(t.Context(), 4*crashCheckInterval)
 		defer cancel()
-		unlock, err := f.lock(ctx, targets)
+		ctx, unlock, err := f.lock(ctx, targets)
 		if err != nil {
 			t.Fatal(err)
 		}

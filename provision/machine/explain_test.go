@@ -98,7 +98,7 @@ func TestScripts_MatchRunAndMaskSecrets(t *testing.T) {
 		t.Fatal(err)
 	}
 	var text strings.Builder
-	if scripts[0].Step != "lock" || !strings.Contains(scripts[0].Text, "printf '%s\\n' anna >") || scripts[1].Text != ObserveScript(want) {
+	if scripts[0].Step != "lock" || !strings.Contains(scripts[0].Text, "holder=anna\n") || scripts[1].Text != ObserveScript(want) {
 		t.Errorf("before the changes: got\n%s\n%s\nwant the lock that anna holds, and the look", scripts[0].Text, scripts[1].Text)
 	}
 	for _, s := range scripts[2:] {

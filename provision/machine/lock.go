@@ -3,11 +3,13 @@ package machine
 import (
 	"cmp"
 	"context"
+	_ "embed"
 	"errors"
 	"fmt"
 	"io"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"weir/provision/remote"
@@ -21,7 +23,15 @@ const (
 	// the lock. A heartbeat queued behind 2 MB, the most that an SSH stream can have in flight, still arrives
 	// in time at 50 kB/s.
 	lockTimeout = 45 * time.Second
+	// releaseTimeout limits the wait for a machine to confirm a release, which takes one round trip.
+	releaseTimeout = 5 * time.Second
 )
+
+// ErrAlias means that a run has declared one host as two machines.
+var ErrAlias = errors.New("this run has already locked the same host under another name")
+
+// errSilent means that the machine may have released a lock whose session still appears to be open.
+var errSilent = errors.New("this host has sent no heartbeat in time, as after a sleep")
 
 // LockedError means that another run is changing the machine.
 type LockedError struct {
@@ -40,7 +50,7 @@ func (e *LockedError) Error() string {
 		e.Machine, e.Holder, e.HeldFor, e.SinceHeartbeat, lockTimeout)
 }
 
-// LockLostError means that a run has lost a machine's lock and must stop changing the machine, because another
+// LockLostError means that a run has lost a machine's lock and must not change anything without it, because another
 // run may have acquired it.
 type LockLostError struct {
 	Machine string
@@ -53,28 +63,56 @@ func (e *LockLostError) Error() string {
 
 func (e *LockLostError) Unwrap() error { return e.Err }
 
+// Claim identifies the owner of a lock.
+type Claim struct {
+	// Holder describes the run to others, such as "anna on desk (process 4711)".
+	Holder string
+	// Run is a random string, because two containers can have the same user, host name and PID. Name is the machine's
+	// name in that run. A claim takes over the lock of an equal one, so the caller must not have two at a time.
+	Run, Name string
+}
+
 // Lock is an acquired machine lock.
 type Lock struct {
-	machine string
-	beats   *io.PipeWriter
-	stop    context.CancelFunc
-	ended   chan struct{} // closed when the session has ended, after err is set
-	err     error
-	once    sync.Once
+	on    remote.Runner
+	claim Claim
+	beats *io.PipeWriter
+	stop  func()
+	ended chan struct{} // closed when the session has ended, after err is set
+	err   error
+	once  sync.Once
+	// lastBeat is in Unix nanoseconds, because the monotonic clock stops while this host sleeps.
+	lastBeat atomic.Int64
 }
 
 // Acquire locks the machine against other runs. The lock is held until Release is called or the connection
-// closes, and expires 45 s after the last heartbeat. holder describes the caller, such as "anna on desk,
-// process 4711". Acquire returns a *LockedError if another run holds the lock.
-func Acquire(ctx context.Context, r remote.Runner, holder string) (*Lock, error) {
-	ctx, cancel := context.WithCancel(ctx)
+// closes, even if ctx ends, and expires 45 s after the last heartbeat. Acquire returns a *LockedError if another run
+// holds the lock, and [ErrAlias] if the same run holds it under another name.
+func Acquire(ctx context.Context, r remote.Runner, c Claim) (*Lock, error) {
+	return acquire(ctx, r, c, false)
+}
+
+// Renew returns a lock that replaces a lost one. It returns a *LockLostError if another run has had the lock in the
+// meantime. After any other error, it can be called again.
+func (l *Lock) Renew(ctx context.Context) (*Lock, error) {
+	l.Release()
+	renewed, err := acquire(ctx, l.on, l.claim, true)
+	if other, ok := errors.AsType[*LockedError](err); ok && other.Holder != l.claim.Holder {
+		taken := fmt.Errorf("%s took it while this run was disconnected or asleep", other.Holder)
+		return nil, &LockLostError{Machine: l.on.Machine(), Err: taken}
+	}
+	return renewed, err
+}
+
+func acquire(ctx context.Context, r remote.Runner, c Claim, renew bool) (*Lock, error) {
+	session, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	stdin, beats := io.Pipe()
-	l := &Lock{machine: r.Machine(), beats: beats, stop: cancel, ended: make(chan struct{})}
+	l := &Lock{on: r, claim: c, beats: beats, stop: func() { cancel(nil) }, ended: make(chan struct{})}
 	firstLine := make(chan string, 1)
 	go func() {
 		defer close(l.ended)
-		_, l.err = r.Run(ctx, remote.Script{
-			Step: "lock", Root: true, Stdin: stdin, Text: lockScript(holder),
+		_, l.err = r.Run(session, remote.Script{
+			Step: "lock", Root: true, Stdin: stdin, Text: lockScript(c, renew),
 			// The machine has released the lock by then, so Lost must not wait for the next heartbeat.
 			OnExit: func() { _ = beats.Close() },
 			Line: func(line string) {
@@ -86,21 +124,30 @@ func Acquire(ctx context.Context, r remote.Runner, holder string) (*Lock, error)
 		})
 		_ = stdin.Close()
 	}()
+	var line string
 	select {
-	case line := <-firstLine:
-		if line == "locked" {
-			go l.beat()
-			return l, nil
-		}
-		l.Release()
-		return nil, parseLocked(r.Machine(), line)
+	case line = <-firstLine:
 	case <-l.ended:
-		cancel()
-		if l.err == nil {
-			l.err = errors.New("SSH session closed unexpectedly")
-		}
-		return nil, fmt.Errorf("machine %s: acquire lock: %w", r.Machine(), l.err)
+	case <-ctx.Done():
+		cancel(context.Cause(ctx))
 	}
+	if line == "locked" {
+		l.lastBeat.Store(time.Now().UnixNano())
+		go l.beat()
+		return l, nil
+	}
+	l.Release()
+	if line == "" && len(firstLine) > 0 { // a refusal ends the session, so select may have chosen that
+		line = <-firstLine
+	}
+	switch line {
+	case "alias":
+		return nil, ErrAlias
+	case "", "locked":
+		err := cmp.Or(l.err, errors.New("SSH session closed unexpectedly"))
+		return nil, fmt.Errorf("machine %s: acquire lock: %w", r.Machine(), err)
+	}
+	return nil, parseLocked(r.Machine(), line)
 }
 
 // beat sends heartbeats to the machine. On a stalled connection the write blocks, so the machine sees the
@@ -113,28 +160,41 @@ func (l *Lock) beat() {
 		case <-l.ended:
 			return
 		case <-tick.C:
-			if _, err := io.WriteString(l.beats, "."); err != nil {
-				return
-			}
+		}
+		if l.silent() {
+			return
+		}
+		l.lastBeat.Store(time.Now().UnixNano())
+		if _, err := io.WriteString(l.beats, "."); err != nil {
+			return
 		}
 	}
 }
 
-// Lost returns nil while the lock is held, and a *LockLostError if its session has ended without a call to
-// Release.
+// silent reports whether the machine has stopped waiting for a heartbeat, or is about to.
+func (l *Lock) silent() bool {
+	return time.Since(time.Unix(0, l.lastBeat.Load())) > lockTimeout-lockBeat
+}
+
+// Lost returns nil while the lock is held, and a *LockLostError otherwise. It sends no request.
 func (l *Lock) Lost() error {
 	select {
 	case <-l.ended:
-		return &LockLostError{Machine: l.machine, Err: cmp.Or(l.err, errors.New("SSH session closed"))}
+		return &LockLostError{Machine: l.on.Machine(), Err: cmp.Or(l.err, errors.New("SSH session closed"))}
 	default:
-		return nil
 	}
+	if l.silent() {
+		return &LockLostError{Machine: l.on.Machine(), Err: errSilent}
+	}
+	return nil
 }
 
 // Release releases the lock. It is idempotent.
 func (l *Lock) Release() {
 	l.once.Do(func() {
 		_ = l.beats.Close()
+		late := time.AfterFunc(releaseTimeout, l.stop)
+		defer late.Stop()
 		<-l.ended
 		l.stop()
 	})
@@ -143,48 +203,27 @@ func (l *Lock) Release() {
 // lockText holds a flock for as long as heartbeats arrive. The kernel releases the lock when the session ends
 // for any reason. A holder that disappears silently, for example by losing its network, is detected by the
 // missing heartbeats, whereas sshd would take hours to notice. The script then kills the whole SSH connection,
-// because its other scripts belong to the same dead run. They exit on their next read or write.
+// because its other scripts belong to the same dead run. They exit on their next read or write. A run that
+// reconnects earlier does the same to its previous connection.
+//
+// The claim stays on the machine until the next one or a reboot, so that a renewal can tell whether another run came
+// in between.
 //
 // The heartbeats are read by a child that has closed the lock's file descriptor. `timeout` leaves the process
 // group, so a lock that it inherited would outlive a killed shell.
-const lockText = `set -eu
-export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
-cd /run
-mkdir -p weir
-exec 9>>weir/lock
-age() { stat -c %Y "$1" 2>/dev/null || date +%s; }
-if ! flock --nonblock 9; then
-  now=$(date +%s)
-  printf 'held %d %d %s\n' "$((now - $(age weir/holder)))" "$((now - $(age weir/beat)))" "$(head -c 1024 weir/holder 2>/dev/null | tr -d '\n')"
-  exit 0
-fi
-printf '%s\n' HOLDER >weir/holder
-: >weir/beat
-echo locked
-while beat=$(exec 9>&-; timeout PATIENCE dd bs=1 count=1 2>/dev/null); do
-  [ "$beat" = . ] || exit 0 # given back
-  : >weir/beat
-done
-p=$$
-while [ "$p" -gt 1 ]; do
-  read -r name <"/proc/$p/comm"
-  case $name in sshd*|dropbear*) kill "$p"; break ;; esac
-  read -r stat <"/proc/$p/stat"
-  set -- ${stat##*) }
-  p=$2
-done
-`
+//
+//go:embed lock.sh
+var lockText string
 
-func lockScript(holder string) string {
-	clean := strings.Map(func(r rune) rune {
+func lockScript(c Claim, renew bool) string {
+	holder := strings.Map(func(r rune) rune {
 		if r < ' ' || r == 0x7f {
 			return ' '
 		}
 		return r
-	}, holder)
-	return strings.NewReplacer(
-		"HOLDER", remote.Quote(clean), "PATIENCE", fmt.Sprint(int(lockTimeout.Seconds())),
-	).Replace(lockText)
+	}, c.Holder)
+	return fmt.Sprintf("holder=%s\nrun=%s\nmachine=%s\nrenew=%t\npatience=%.0f\n%s",
+		remote.Quote(holder), remote.Quote(c.Run), remote.Quote(c.Name), renew, lockTimeout.Seconds(), lockText)
 }
 
 // parseLocked parses "held SECONDS SECONDS HOLDER".

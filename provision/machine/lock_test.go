@@ -2,6 +2,7 @@ package machine
 
 import (
 	"errors"
+	"io"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -14,7 +15,8 @@ import (
 )
 
 func TestLockScript(t *testing.T) {
-	golden.Compare(t, "lock.sh", lockScript("anna's run\non desk $(reboot) \x1b[31m"))
+	claim := Claim{Holder: "anna's run\non desk $(reboot) \x1b[31m", Run: "RUN", Name: "weir-1"}
+	golden.Compare(t, "lock.sh", lockScript(claim, true))
 }
 
 func TestLock_IsLostAsSoonAsItsScriptExits(t *testing.T) {
@@ -26,7 +28,7 @@ func TestLock_IsLostAsSoonAsItsScriptExits(t *testing.T) {
 			<-exit
 			_, _ = channel.SendRequest("exit-status", false, ssh.Marshal(struct{ Code uint32 }{137}))
 		})
-		lock, err := Acquire(t.Context(), remotetest.Dial(t, server), "a test")
+		lock, err := Acquire(t.Context(), remotetest.Dial(t, server), Claim{Holder: "a test"})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -36,6 +38,33 @@ func TestLock_IsLostAsSoonAsItsScriptExits(t *testing.T) {
 		synctest.Wait() // the clock does not advance
 		if _, lost := errors.AsType[*LockLostError](lock.Lost()); !lost {
 			t.Errorf("got %v, want a lost lock", lock.Lost())
+		}
+	})
+}
+
+// After a sleep, the session appears to be open until the next packet.
+func TestLock_IsLostAfterSleep(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server := remotetest.Start(t, remotetest.Config{Listener: remotetest.NewListener("a.invalid:22")})
+		server.InjectFault(func(channel ssh.Channel, _ <-chan struct{}) {
+			_, _ = channel.Write([]byte("locked\n"))
+			_, _ = io.Copy(io.Discard, channel)
+		})
+		lock, err := Acquire(t.Context(), remotetest.Dial(t, server), Claim{Holder: "a test"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer lock.Release()
+		time.Sleep(3*lockTimeout + time.Second)
+		if err := lock.Lost(); err != nil {
+			t.Fatalf("with heartbeats: got %v, want a held lock", err)
+		}
+		lock.lastBeat.Add(-int64(lockTimeout))
+		for range 2 { // a later heartbeat does not revive it
+			if err := lock.Lost(); !errors.Is(err, errSilent) {
+				t.Errorf("got %v, want %v", err, errSilent)
+			}
+			time.Sleep(2 * lockBeat)
 		}
 	})
 }

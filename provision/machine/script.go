@@ -220,7 +220,7 @@ const masked = "[secret]"
 // include the sizes of releases, which come from packs.
 func Scripts(ctx context.Context, p Plan, holder string, packs Packs) ([]ShownScript, error) {
 	scripts := []ShownScript{
-		{Step: "lock", Text: lockScript(holder)},
+		{Step: "lock", Text: lockScript(Claim{Holder: holder, Run: "[random]", Name: p.Machine}, false)},
 		{Step: "observe", Text: ObserveScript(p.desired)},
 	}
 	for _, phase := range []Phase{Stage, Switch} {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cenkalti/backoff/v5"
 
+	"weir/provision/fleet/lockset"
 	"weir/provision/fleet/rollout"
 	"weir/provision/machine"
 	"weir/provision/message/hint"
@@ -145,7 +146,8 @@ func (r Resync) replace(ctx context.Context, name string) error {
 		return err
 	}
 	r.Report(machine.Event{Machine: name, Step: machine.Step{Phase: machine.Switch, Action: machine.Stop, Kind: "service", Target: Unit}})
-	if err := rollout.Wait(ctx, timeout.Scaled(ctx, electionTimeout), r.checkSpared, nil); err != nil {
+	spared := lockset.Require(r.checkSpared)
+	if err := rollout.Wait(ctx, timeout.Scaled(ctx, electionTimeout), spared, nil); err != nil {
 		return fmt.Errorf("zookeeper on %s stays stopped, and keeps its data: %w", name, err)
 	}
 	if err := r.setAside(ctx, on); err != nil || !r.Starts() {

@@ -49,7 +49,7 @@ func TestLock_ExpiresAfterSilentDisconnect_Soak(t *testing.T) {
 
 	second := dial(t, p.at)
 	var locked *provision.LockedError
-	if _, err := provision.Acquire(t.Context(), second, "bert's run"); !errors.As(err, &locked) || locked.Holder != "the vanished run" {
+	if _, err := provision.Acquire(t.Context(), second, claimOf("bert's run")); !errors.As(err, &locked) || locked.Holder != "the vanished run" {
 		t.Fatalf("right after the cut: got %v, want that the vanished run still has the lock", err)
 	}
 	vanished := time.Now()
@@ -66,7 +66,7 @@ func TestLock_ExpiresAfterSilentDisconnect_Soak(t *testing.T) {
 	on(t, p.at, "! test -e /run/weir/went-on")
 
 	// A run that keeps sending heartbeats holds its lock for longer than the timeout.
-	_, err = provision.Acquire(t.Context(), dial(t, p.at), "carl's run")
+	_, err = provision.Acquire(t.Context(), dial(t, p.at), claimOf("carl's run"))
 	if !errors.As(err, &locked) || locked.SinceHeartbeat > 15*time.Second {
 		t.Errorf("got %v, want that bert's run has the lock and was heard of", err)
 	}

@@ -19,11 +19,15 @@ const (
 	lockStale = 60 * time.Second
 )
 
+func claimOf(holder string) provision.Claim {
+	return provision.Claim{Holder: holder, Run: "run", Name: "m"}
+}
+
 // acquireLock acquires the machine's lock, retrying for up to within.
 func acquireLock(t *testing.T, r remote.Runner, holder string, within time.Duration) *provision.Lock {
 	t.Helper()
 	for deadline := time.Now().Add(within); ; {
-		lock, err := provision.Acquire(t.Context(), r, holder)
+		lock, err := provision.Acquire(t.Context(), r, claimOf(holder))
 		var locked *provision.LockedError
 		switch {
 		case err == nil:
@@ -39,7 +43,7 @@ func testLock_ReportsHolderAndIsReleasedOnDisconnect(t *testing.T) {
 	p := connect(t)
 	first, second := dial(t, p.at), dial(t, p.at)
 	lock := acquireLock(t, first, "anna's run\non desk", 0)
-	_, err := provision.Acquire(t.Context(), second, "bert's run")
+	_, err := provision.Acquire(t.Context(), second, claimOf("bert's run"))
 	var locked *provision.LockedError
 	if !errors.As(err, &locked) || locked.Machine != p.at.Name || locked.Holder != "anna's run on desk" || locked.HeldFor > lockStale {
 		t.Fatalf("got %v, want a LockedError that names anna's run", err)
@@ -55,7 +59,36 @@ func testLock_ReportsHolderAndIsReleasedOnDisconnect(t *testing.T) {
 	}
 	lock.Release() // a no-op that must not block
 	again.Release()
-	acquireLock(t, second, "bert's run", 0)
+	if _, err := lock.Renew(t.Context()); err == nil {
+		t.Error("a lock was renewed over a closed connection")
+	}
+	checkLockRenewal(t, p, second)
+}
+
+// checkLockRenewal lets a run meet its own lock, and the traces of another run.
+func checkLockRenewal(t *testing.T, p machineConn, r remote.Runner) {
+	stale := acquireLock(t, dial(t, p.at), "anna", 0)
+	alias := claimOf("anna")
+	alias.Name = "other"
+	if _, err := provision.Acquire(t.Context(), r, alias); !errors.Is(err, provision.ErrAlias) {
+		t.Errorf("under another name: got %v, want %v", err, provision.ErrAlias)
+	}
+	namesake := claimOf("anna")
+	namesake.Run = "other"
+	if _, err := provision.Acquire(t.Context(), r, namesake); !errors.As(err, new(*provision.LockedError)) {
+		t.Errorf("another run with the same description: got %v, want a LockedError", err)
+	}
+	own := acquireLock(t, r, "anna", 0) // takes over
+	stale.Release()
+	own, err := own.Renew(t.Context())
+	if err != nil {
+		t.Fatalf("a lock that nobody else has had: %v", err)
+	}
+	own.Release()
+	acquireLock(t, r, "bert", 0).Release()
+	if _, err := own.Renew(t.Context()); !errors.As(err, new(*provision.LockLostError)) {
+		t.Errorf("a lock that another run has had: got %v, want a LockLostError", err)
+	}
 }
 
 // testApply_WaitsForOrphanedStep checks that a change waits for a step left over from a lost connection. The

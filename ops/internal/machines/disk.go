@@ -80,8 +80,8 @@ func (a commands) acceptMount(ctx context.Context, name string, consent *app.Con
 	if yes, err := a.Confirm(consent, "record the new mounts of "+name+", and give up any data that is only on the previous ones"); !yes {
 		return err
 	}
-	return a.changeMachine(ctx, s, m, func(r remote.Runner, log *runlog.Log) error {
-		if err := mount.Record(ctx, r, moved); err != nil {
+	return a.changeMachine(ctx, s, m, func(ctx context.Context, log *runlog.Log) error {
+		if err := mount.Record(ctx, s.On(name), moved); err != nil {
 			return err
 		}
 		log.Write(runlog.Entry{Resource: "mounts of " + name, Work: &runlog.Work{Action: machine.Change, Ended: true}})
@@ -136,28 +136,37 @@ func (a commands) checksStorage() bool {
 }
 
 // changeMachine calls do with the machine's lock, and logs the run.
-func (a commands) changeMachine(ctx context.Context, s *opsconn.Session, m inventory.Machine, do func(remote.Runner, *runlog.Log) error) error {
-	return a.changeMachines(ctx, s, []string{m.Name}, func(log *runlog.Log) error { return do(s.On(m.Name), log) })
+func (a commands) changeMachine(ctx context.Context, s *opsconn.Session, m inventory.Machine, do lockedChange) error {
+	return a.changeMachines(ctx, s, []string{m.Name}, do)
 }
 
+// lockedChange receives a context that carries the locks.
+type lockedChange func(context.Context, *runlog.Log) error
+
 // changeMachines calls do with the locks of several machines, and logs the run.
-func (a commands) changeMachines(ctx context.Context, s *opsconn.Session, names []string, do func(*runlog.Log) error) error {
+func (a commands) changeMachines(ctx context.Context, s *opsconn.Session, names []string, do lockedChange) error {
 	logs, stack, err := a.RunLogs()
 	if err != nil {
 		return err
 	}
 	return a.LogRun(ctx, logs, stack, func(log *runlog.Log) error {
 		log.AddSecrets(s.Cluster.Secrets()...)
-		for _, name := range slices.Sorted(slices.Values(names)) {
-			lock, err := machine.Acquire(ctx, s.On(name), runlog.Begin{}.WithCurrentProcess().Holder())
-			if err != nil {
-				return err
+		return newFleet(a.App).Locked(ctx, hostsOf(s, names), func(ctx context.Context) error {
+			for _, name := range names {
+				journal.Record(ctx, s.On(name), a.CommandLine())
 			}
-			defer lock.Release()
-		}
-		for _, name := range names {
-			journal.Record(ctx, s.On(name), a.CommandLine())
-		}
-		return do(log)
+			return do(ctx, log)
+		})
 	})
+}
+
+// hostsOf returns the hosts of the named machines.
+func hostsOf(s *opsconn.Session, names []string) map[string]remote.Host {
+	hosts := map[string]remote.Host{}
+	for _, m := range s.Cluster.Machines {
+		if slices.Contains(names, m.Name) {
+			hosts[m.Name] = m.Host
+		}
+	}
+	return hosts
 }

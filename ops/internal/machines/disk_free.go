@@ -19,7 +19,6 @@ import (
 	"weir/provision/kafka/procedure"
 	"weir/provision/message/hint"
 	"weir/provision/message/phrase"
-	"weir/provision/remote"
 	"weir/provision/workstation/runlog"
 )
 
@@ -100,7 +99,9 @@ func (a commands) free(ctx context.Context, name string, consent *app.Consent) e
 	if yes, err := a.confirmFree(name, plan, consent); !yes {
 		return err
 	}
-	return a.changeMachine(ctx, s, m, func(_ remote.Runner, log *runlog.Log) error { return a.runFree(ctx, b, plan, log) })
+	return a.changeMachine(ctx, s, m, func(ctx context.Context, log *runlog.Log) error {
+		return a.runFree(ctx, b, plan, log)
+	})
 }
 
 func brokerMachine(s *opsconn.Session, name string) (inventory.Machine, error) {

@@ -92,7 +92,9 @@ func (a commands) freeCluster(ctx context.Context, f clusterFlags, consent *app.
 	if yes, err := a.confirmTrim(ctx, s, plan, consent); !yes {
 		return err
 	}
-	return a.changeMachines(ctx, s, plan.Machines(), func(log *runlog.Log) error { return a.runTrim(ctx, s, plan, request, log) })
+	return a.changeMachines(ctx, s, plan.Machines(), func(ctx context.Context, log *runlog.Log) error {
+		return a.runTrim(ctx, s, plan, request, log)
+	})
 }
 
 // showTopics lets the user choose the records to delete.

@@ -6,7 +6,6 @@ import (
 	"weir/ops/internal/app"
 	"weir/ops/internal/machines/reclaim"
 	"weir/provision/inventory"
-	"weir/provision/remote"
 	"weir/provision/workstation/runlog"
 )
 
@@ -15,7 +14,7 @@ func (a commands) resumeRebuild(ctx context.Context, b reclaim.Broker, m invento
 	if yes, err := a.Confirm(consent, "wait for the rebuild on "+m.Name+" and remove its throttle"); !yes {
 		return err
 	}
-	return a.changeMachine(ctx, b.Session, m, func(_ remote.Runner, log *runlog.Log) error {
+	return a.changeMachine(ctx, b.Session, m, func(ctx context.Context, log *runlog.Log) error {
 		progress := a.Console.NewProgress()
 		defer progress.StartHeartbeat("checking the replicas")()
 		err := b.Resume(ctx, observe(a.App, progress, nil, log))

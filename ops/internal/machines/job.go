@@ -138,7 +138,7 @@ func (a commands) changeJob(ctx context.Context, v jobVerb, j inventory.Job, m i
 	}
 	f := &fleet.Fleet{Pool: pool, Holder: runlog.Begin{}.WithCurrentProcess().Holder()}
 	var cursor string
-	err := f.Locked(ctx, map[string]remote.Host{m.Name: m.Host}, func() (err error) {
+	err := f.Locked(ctx, map[string]remote.Host{m.Name: m.Host}, func(ctx context.Context) (err error) {
 		if v.name == rebuild {
 			if cursor, err = v.rebuild.send(ctx, pool.On(m.Host), j.Unit); err != nil {
 				return err

@@ -102,7 +102,7 @@ func (r Rebuild) rebuild(ctx context.Context, b reclaim.Broker, plan reclaim.Pla
 	f := newFleet(r.App)
 	progress := r.Console.NewProgress()
 	defer progress.StartHeartbeat("rebuilding the replicas")()
-	return f.Locked(ctx, map[string]remote.Host{m.Name: m.Host}, func() error {
+	return f.Locked(ctx, map[string]remote.Host{m.Name: m.Host}, func(ctx context.Context) error {
 		journal.Record(ctx, b.Session.On(b.Machine), r.CommandLine())
 		return r.WithReceipt(ctx, b.Session.Cluster.Kafka, b.Gates.Admin, nil, r.Log(), r.Println, func(canary *probe.Probe) error {
 			pacing := rollcmd.Pacing(b.Session.Cluster, rollcmd.Options{Stack: r.Stack, Dir: project.Root})

@@ -8,11 +8,9 @@ import (
 	"weir/ops/internal/app"
 	"weir/ops/internal/opsconn"
 	"weir/provision/kafka/client/registry"
-	"weir/provision/machine"
 	"weir/provision/machine/journal"
 	"weir/provision/machine/mount"
 	"weir/provision/message/hint"
-	"weir/provision/workstation/runlog"
 	"weir/provision/zookeeper"
 )
 
@@ -60,16 +58,18 @@ func resync(ctx context.Context, a *app.App, s *opsconn.Session, r zookeeper.Res
 	if err := a.Guard(ctx, s); err != nil {
 		return err
 	}
+	var names []string
 	for _, m := range all {
-		if m.Unchecked != nil { // the repair does not count on this member
-			continue
+		if m.Unchecked == nil { // otherwise, the repair does not count on this member
+			names = append(names, m.Member.Machine)
 		}
-		lock, err := machine.Acquire(ctx, s.On(m.Member.Machine), runlog.Begin{}.WithCurrentProcess().Holder())
-		if err != nil {
-			return err
-		}
-		defer lock.Release()
 	}
+	return newFleet(a).Locked(ctx, hostsOf(s, names), func(ctx context.Context) error {
+		return resyncLocked(ctx, a, s, r)
+	})
+}
+
+func resyncLocked(ctx context.Context, a *app.App, s *opsconn.Session, r zookeeper.Resync) error {
 	on := s.On(r.Member.Member.Machine)
 	if err := mount.Check(ctx, on, s.Cluster.ZooKeeper.DataDir); err != nil {
 		return err

@@ -2,6 +2,7 @@ package quorum
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"slices"
@@ -251,7 +252,8 @@ type locks []*machine.Lock
 func lock(ctx context.Context, s *opsconn.Session, machines []string) (locks, error) {
 	held := make(locks, len(machines))
 	err := parallel.Each(machines, func(name string) (err error) {
-		held[slices.Index(machines, name)], err = machine.Acquire(ctx, s.On(name), runlog.Begin{}.WithCurrentProcess().Holder())
+		claim := machine.Claim{Holder: runlog.Begin{}.WithCurrentProcess().Holder(), Run: rand.Text(), Name: name}
+		held[slices.Index(machines, name)], err = machine.Acquire(ctx, s.On(name), claim)
 		if _, unreachable := errors.AsType[*remote.ConnectError](err); unreachable {
 			return nil
 		}

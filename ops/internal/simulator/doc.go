@@ -56,7 +56,8 @@
 //   - No acknowledged record is lost while any disk has it, even if a hint suggested the loss.
 //   - weir takes no partition below its minimum ISR, and the quorum not below a majority, unless a warning names that
 //     machine and that partition or the quorum.
-//   - A registered broker stops only while every partition has a full ISR, unless it has no replicas and is being removed.
+//   - A registered broker stops only while every partition has a full ISR, unless it has no replicas and is being
+//     removed, or it does not fetch and its partitions lack no other replica.
 //     weir is allowed 3 s to notice a fault, or a broker that has registered again.
 //   - A restarted broker that is in sync leads its partitions again before the next one restarts.
 //   - weir names the unreachable peers before it stops a broker that is cut off from its controller.
@@ -65,6 +66,7 @@
 //     restart, and so can all of them together.
 //   - Feature levels are raised, and a migration becomes irreversible, only with --yes-finalize.
 //   - An update that reports no changes has written no Kafka configuration, and no machine changes after its lock is lost.
+//     No broker stops while any lock is lost.
 //   - After a successful update of a settled cluster, the run log has the previewed steps of each machine, in order and with
 //     the same diffs, and no others, apart from formatting empty data directories, and removing unused releases and the
 //     dynamic configs of a broker that was down. The plan of a change with several steps shows their net effect. Then every

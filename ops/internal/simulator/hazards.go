@@ -44,6 +44,7 @@ var hazards = map[string]func(*session, int){
 	"upgrade-to-4": func(s *session, _ int) { s.file.version = versions[0] },
 	"enable-tls":   func(s *session, _ int) { s.file.tls = true },
 	"cleaner":      func(s *session, _ int) { s.file.cleanerThreads++ },
+	"bad-setting":  func(s *session, _ int) { s.file.badSetting = !s.file.badSetting },
 	"port":         func(s *session, _ int) { s.file.port = 19092 },
 	"to-zookeeper": func(s *session, _ int) { s.file.metadata = inZooKeeper },
 	"to-both":      func(s *session, _ int) { s.file.metadata = inBoth },
@@ -98,6 +99,8 @@ var hazards = map[string]func(*session, int){
 	"delete-znode":      func(s *session, _ int) { s.world.DeleteTopicZnode("orders") },
 	"pause":             func(s *session, _ int) { s.world.Wait(pause) },
 	"drop-lock":         onMachine((*model.World).DropLock),
+	"steal-lock":        onMachine((*model.World).StealLock),
+	"toggle-lock":       onMachine((*model.World).ToggleLock),
 	"tiny-disk":         func(s *session, m int) { s.world.Resize(model.Name(m), 1000) },
 }
 

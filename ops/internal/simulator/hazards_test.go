@@ -22,6 +22,7 @@ const (
 	deadAddress = " ops_config_set_broker_2_--yes_advertised.listeners=PLAINTEXT://m2:9099"
 	setBuffer   = " ops_config_set_broker_all_--yes_log.cleaner.dedupe.buffer.size="
 	getBuffer   = " wait ops_config_get_broker_1_log.cleaner.dedupe.buffer.size prints="
+	badSetting  = " bad-setting up fails=not_in_the_ISR "
 	identified  = "plain:1 identify up "
 	// m1 is the last leader, and the other brokers have crashed before it.
 	lastLeader  = "dedicated:1 late-election:m1 crash:m2 stop:m2 wait crash:m3 stop:m3 wait "
@@ -30,6 +31,28 @@ const (
 
 // hazardous holds a scenario for each mistake or fault against which the manual promises a protection, by that promise.
 var hazardous = map[string]string{
+	// Lost locks, and other runs.
+	"an update takes a lost lock again":  "dedicated:1 heap restart>drop-lock:m3 up succeeds",
+	"a restart takes a lost lock again":  "zookeeper:1 restart>drop-lock:m1 restart>drop-lock:m3 roll succeeds",
+	"a finished machine is locked again": "dedicated:1 m1:_restart>pause m2:_restart>drop-lock:m1 roll succeeds",
+	"an update stops after another run": "dedicated:1 heap m1:_restart>steal-lock:m3 up " +
+		"fails=lost_the_lock:_anna avoids=m[23]:_restart up succeeds",
+	"a restart stops after another run": "dedicated:1 m1:_restart>steal-lock:m3 roll " +
+		"fails=lost_the_lock:_anna avoids=m[23]:_restart|elect roll succeeds",
+	"maintenance respects another run": "plain:1 toggle-lock:m1 ops_maintenance_enable_m3_--yes " +
+		"refused=locked_by_anna toggle-lock:m1 enable-maintenance passes toggle-lock:m2" + disable +
+		" refused=locked_by_anna",
+
+	// A setting with which a broker registers, but stays out of sync.
+	"a bad setting is reverted":              "plain:1" + badSetting + "bad-setting up succeeds",
+	"a bad setting is reverted on ZooKeeper": "zookeeper:1" + badSetting + "bad-setting up succeeds",
+	"a stuck broker goes first":              "dedicated:1" + badSetting + "bad-setting heap up succeeds",
+	"a bad setting does not spread":          "dedicated:1" + badSetting + "up fails=ISR avoids=restart",
+	"a stuck broker can be restarted": "dedicated:1" + badSetting + "ops_roll_--yes_--only=m1 " +
+		"fails=is_back makes=m1:_restart",
+	"a stuck broker waits for one that is down": "dedicated:1" + badSetting + "bad-setting freeze:m2 wait up " +
+		"fails=ISR avoids=m1:_restart",
+
 	// The Java of the next start.
 	"a member with an old Java does not restart": "zookeeper:1 old-java:m2 ops_roll_--yes_--zookeeper " +
 		"fails=zookeeper_on_m2 prints=requires_Java avoids=restart",
@@ -89,7 +112,6 @@ var hazardous = map[string]string{
 	"a crash loop ends the update":                     "plain:1 heap crash-loop:m1 crash-loop:m2 crash-loop:m3 up fails=failed_to_start",
 	"a broker that does not register is named":         "dedicated:1 m1:_restart>freeze:m1 ops_roll_--yes_--only=m1 fails=broker_1_on_m1:_missing",
 	"a machine that is lost during a restart is named": "dedicated:1 m1:_restart>hide:m2 m1:_restart>freeze:m2 roll fails=m2_is_unreachable",
-	"a lost lock ends the update":                      "dedicated:1 heap restart>drop-lock:m3 up fails=lost_the_lock",
 	"a reboot regains a lost lock":                     "dedicated:1 reboot>drop-lock:m3 ops_roll_--yes_--reboot succeeds",
 	"a hung shutdown ends the reboots":                 "plain:1 hung-shutdown:m2 ops_roll_--yes_--reboot fails=m2_has_not_rebooted",
 	"a disk that disappears during the run is missed":  "dedicated:1 heap restart>unmount:m3 up fails=not_mounted avoids=m3:_(re)?start",

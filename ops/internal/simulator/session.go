@@ -243,6 +243,7 @@ func (s *session) execute(t *testing.T, c command, at interruption, snapshot fun
 		if err != nil {
 			s.last = outcome{message: r.explain(err), warnings: strings.Join(r.warnings, "\n"), mutations: mutations}
 		}
+		s.world.ForgetLostLocks()
 		r.recordResult(err)
 		s.misfired = s.misfired || mutations < at.after || slices.ContainsFunc(r.armed, func(t trigger) bool { return t.matches > 0 })
 		if at.lose != 0 && mutations >= at.after {

@@ -28,6 +28,8 @@ type stackFile struct {
 	tls, security bool
 	adopt         bool
 	metadata      metadataStore
+	// badSetting declares [model.BadSetting].
+	badSetting bool
 	// oauth adds an identity provider to security.
 	oauth bool
 	// declaresOrders declares the topic that scenarios write to. Only the brokers' resource sees it.
@@ -161,6 +163,9 @@ func (f stackFile) config() map[string]any {
 	config := map[string]any{}
 	if f.cleanerThreads > 0 {
 		config["log.cleaner.threads"] = 1 + f.cleanerThreads
+	}
+	if f.badSetting {
+		config[model.BadSetting] = 1
 	}
 	if f.followerRate != "" {
 		config["follower.replication.throttled.rate"] = f.followerRate

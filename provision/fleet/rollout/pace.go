@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"weir/provision/fleet/lockset"
 	"weir/provision/message/hint"
 )
 
@@ -75,7 +76,7 @@ func (r *run) restoreLeaders(ctx context.Context, stopping []string) error {
 	emit(Started, nil)
 	waiting := func(err error) { emit(Waiting, err) }
 	condition := r.explainSlow(func(ctx context.Context) error { return r.RestoreLeaders(ctx, stopping) }, waiting)
-	err := Wait(ctx, r.Timeout, condition, waiting)
+	err := Wait(ctx, r.Timeout, lockset.Require(condition), waiting)
 	if err != nil && ctx.Err() != nil {
 		emit(Failed, err)
 		return r.fail("", Leaders, err)
@@ -88,6 +89,9 @@ func (r *run) restoreLeaders(ctx context.Context, stopping []string) error {
 // missedLeaders reports whether leadership has to be restored again once a batch's gates have passed. That happens if a server
 // was still catching up at the last election.
 func (r *run) missedLeaders(ctx context.Context, planned Batch) bool {
+	if lockset.Check(ctx) != nil { // the gates start over anyway
+		return false
+	}
 	return r.restored && !r.gaveUp && !planned[0].First && r.RestoreLeaders(ctx, planned.Machines()) != nil
 }
 
@@ -114,7 +118,7 @@ func (r *run) awaitPeriod(ctx context.Context, turn Turn, pending []string, chec
 	}
 	err := r.step(turn.Machine, Stable, func(waiting func(error)) error {
 		condition := r.explainSlow(condition, waiting)
-		err := Wait(ctx, maxPeriods*period+r.Timeout, condition, waiting)
+		err := Wait(ctx, maxPeriods*period+r.Timeout, lockset.Require(condition), waiting)
 		if late, timedOut := err.(*WaitError); timedOut {
 			return hint.Wrap(&WaitError{Waited: late.Waited, Err: tooShort}, "to find the cause, run `ops doctor`")
 		}
@@ -171,6 +175,9 @@ func (r *run) afterHooks(ctx context.Context, machines []string) error {
 func (r *run) hook(ctx context.Context, machine string, step Step, hook func(context.Context, string) error) error {
 	if hook == nil {
 		return nil
+	}
+	if err := r.awaitLocks(ctx); err != nil {
+		return err
 	}
 	if err := r.step(machine, step, func(func(error)) error { return hook(ctx, machine) }); err != nil {
 		return r.fail(machine, step, errors.Join(context.Cause(ctx), err))

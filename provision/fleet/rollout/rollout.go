@@ -65,8 +65,6 @@ type Rollout struct {
 	// Switch changes one machine. It is called once per machine, and concurrently for fresh machines and within a batch.
 	// An error aborts the rollout and must name the machine.
 	Switch func(ctx context.Context, machine string) error
-	// Switched, if not nil, completes the switch of a batch once Switch has succeeded for all its machines.
-	Switched func(ctx context.Context) error
 	// Healthy is the cluster-wide gate. It is checked after the fresh machines and at the end.
 	Healthy func(ctx context.Context) error
 	// Joined, if not nil, is used instead of Healthy after the fresh machines if running machines still have to
@@ -110,6 +108,7 @@ const (
 	Gone     Step = "wait until it has left"
 	Healthy  Step = "wait until the cluster is healthy"
 	Leaders  Step = "restore the preferred leaders"
+	Relock   Step = "take the lost locks again"
 	// Stable, BeforeHook and AfterHook are the steps of [Pacing].
 	Stable     Step = "wait while the cluster stays healthy"
 	BeforeHook Step = "run the beforeRestart hook"
@@ -253,6 +252,8 @@ type run struct {
 	// checked is the batch for which CheckData last passed.
 	checked   []string
 	checkedAt time.Time
+	// renewals is the last result of [lockset.Renewals].
+	renewals int
 
 	mu sync.Mutex
 	// changed lists the running machines whose switch has succeeded.
@@ -264,6 +265,9 @@ type run struct {
 func (r *run) fresh(ctx context.Context) error {
 	if len(r.Fresh) == 0 {
 		return nil
+	}
+	if err := r.awaitLocks(ctx); err != nil {
+		return err
 	}
 	if err := r.gate(ctx, "", Before, r.Ready); err != nil {
 		return err
@@ -287,7 +291,7 @@ func (r *run) fresh(ctx context.Context) error {
 // rolling switches the running machines, one batch at a time.
 func (r *run) rolling(ctx context.Context) error {
 	for pending := slices.Clone(r.Running); len(pending) > 0; {
-		batch, err := r.awaitNext(ctx, pending)
+		batch, err := r.awaitNextLocked(ctx, pending)
 		if err != nil {
 			return err
 		}
@@ -431,11 +435,6 @@ func (r *run) switchBatch(ctx context.Context, batch []string) error {
 			return r.fail(batch[i], Switch, errors.Join(failed[i], others))
 		}
 		return r.fail(batch[i], Switch, failed[i])
-	}
-	if r.Switched != nil {
-		if err := r.Switched(ctx); err != nil {
-			return r.fail(batch[0], Switch, err)
-		}
 	}
 	for i, machine := range batch {
 		step := After

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cenkalti/backoff/v5"
 
+	"weir/provision/fleet/lockset"
 	"weir/provision/fleet/progress"
 	"weir/provision/message/hint"
 )
@@ -67,13 +68,14 @@ func (e *progressError) Unwrap() error { return e.err }
 // probes with [progress.Track]. Without probes, or if they fail, stall is a fixed timeout. The error that
 // waiting receives describes the progress, if there is any to show. It omits the condition's hints for the first quarter of
 // a stall, because most waits end without any action. A timeout has a hint.
+// The condition is only evaluated while the locks in ctx are held.
 func Await(ctx context.Context, stall time.Duration, condition func(context.Context) error, waiting func(error)) error {
 	bounded, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	deadline := time.AfterFunc(stall, func() { cancel(context.DeadlineExceeded) })
 	defer deadline.Stop()
 	tracked, monitor := progress.NewMonitor(bounded, stall)
-	err := poll(ctx, tracked, condition, func(err error) {
+	err := poll(ctx, tracked, lockset.Require(condition), func(err error) {
 		monitor.Sample(bounded, err)
 		idle := monitor.Idle(time.Now())
 		deadline.Reset(stall - idle)

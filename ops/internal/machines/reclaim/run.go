@@ -8,6 +8,7 @@ import (
 
 	"weir/ops/internal/machines/rollcmd"
 	"weir/provision/fleet"
+	"weir/provision/fleet/lockset"
 	"weir/provision/fleet/rollout"
 	"weir/provision/kafka/data/storage"
 	"weir/provision/kafka/procedure/restartgate"
@@ -97,13 +98,13 @@ func (b Broker) replace(ctx context.Context, p Plan, sources map[string][]int32,
 
 // awaitDeletable waits until the cluster has noticed that the broker is down, and has all its records elsewhere.
 func (b Broker) awaitDeletable(ctx context.Context, replicas []storage.Replica, sources map[string][]int32) error {
-	err := rollout.Wait(ctx, timeout.Scaled(ctx, fenceTimeout), func(ctx context.Context) error {
+	err := rollout.Wait(ctx, timeout.Scaled(ctx, fenceTimeout), lockset.Require(func(ctx context.Context) error {
 		c, err := safety.ObserveCopies(ctx, b.Gates.Admin, b.id(), b.disk(), replicas)
 		if err != nil {
 			return err
 		}
 		return c.CheckDeletable(replicas, sources)
-	}, nil)
+	}), nil)
 	if err != nil {
 		return fmt.Errorf("machine %s: nothing was deleted: %w", b.Machine, err)
 	}

@@ -69,14 +69,14 @@ func runOutage(ctx context.Context, f *fleet.Fleet, s *opsconn.Session, p Plan, 
 	if err := checkMounts(ctx, s, p.Machines()...); err != nil {
 		return fmt.Errorf("nothing was restarted: %w", err)
 	}
-	err = f.Locked(ctx, hosts, func() error {
+	err = f.Locked(ctx, hosts, func(ctx context.Context) error {
 		if !s.Quorum(ctx).Leaderless || ctx.Err() != nil { // the first observation may have fallen into an election
 			return hint.Wrap(errors.New("nothing was restarted: the quorum may have a leader again"), "check it with `ops status`")
 		}
 		if err := p.brokers.ClearLeftovers(ctx, p.Machines()...); err != nil {
 			return fmt.Errorf("nothing was restarted: %w", err)
 		}
-		ctx := context.WithoutCancel(ctx) // an interrupt must not leave a node stopped
+		ctx = context.WithoutCancel(ctx) // an interrupt must not leave a node stopped
 		return parallel.Each(p.Parts, func(part Part) error {
 			name := part.Order[0].Machine
 			if part.Component == Kafka {

@@ -1,7 +1,6 @@
 package model
 
 import (
-	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -61,9 +60,6 @@ var Defects = []Defect{
 	DeletedDirectory, RenamedReplica, WrongOwner, FailingScan, HiddenDamage, ForeignDirectory, MissingProgram, BadKeyStore,
 	OldJava, MovedReplicas, ReadOnlyReplicas, ChangedTrust,
 }
-
-// Locked is violated by a change to a machine whose lock has been lost.
-const Locked Invariant = "weir changes no machine after it has lost the lock"
 
 // RaiseLevels is the text of the mutation that finalizes an upgrade, or converts a static quorum.
 const RaiseLevels = "raise the feature levels"
@@ -180,16 +176,6 @@ func (w *World) MountOtherCluster(name string) {
 // MountOtherNode stops a machine's nodes, and gives it the disks of another node.
 func (w *World) MountOtherNode(name string) {
 	w.swapDisks(name, "has the disks of another node", func(d *logDir) { d.node += 50 })
-}
-
-// DropLock ends the SSH session that holds a machine's lock.
-func (w *World) DropLock(name string) {
-	w.alter(name, "has dropped the lock", func(m *machine) {
-		if m.dropLock != nil {
-			m.dropLock(errors.New("connection reset by peer"))
-			m.lockLost = true
-		}
-	})
 }
 
 // BeforeResponse calls do, which may use the World, before weir learns the result of the mutation.

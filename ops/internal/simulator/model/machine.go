@@ -35,9 +35,7 @@ type machine struct {
 	// reboots is part of the boot ID.
 	reboots int
 	defect  Defect
-	// dropLock ends the last session that has locked the machine. lockLost is true from then until the next one.
-	dropLock func(error)
-	lockLost bool
+	lockState
 }
 
 // file is an entry of the file system. content is the target if it is a link.

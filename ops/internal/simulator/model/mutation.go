@@ -9,9 +9,7 @@ func (w *World) mutate(m Mutation, change func()) {
 		check = w.guarantees(m)
 	}
 	w.note("weir: %s", describe(m))
-	if m.Machine != "" && w.machineNamed(m.Machine).lockLost {
-		w.violate(Locked, "%s", describe(m))
-	}
+	w.checkLocks(m)
 	change()
 	check()
 	w.injectIfDue()
@@ -35,6 +33,9 @@ func (s *state) guarantees(m Mutation) (check func()) {
 	n := s.servingBroker(m.Machine)
 	// A broker that has just been unfenced was still down when its gate passed.
 	registered := n != nil && s.unfenced(n.id) && s.controlled() && s.now.Sub(s.cluster.brokers[n.id].unfenced) > detectionDelay
+	if n != nil && short != "" && s.isStuck(n) {
+		short = ""
+	}
 	cutOff := n != nil && s.cutOff(n)
 	stopped := s.checkLeadership(m, n)
 	return func() {

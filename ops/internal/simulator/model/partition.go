@@ -298,6 +298,9 @@ func (s *state) replicate(p *partition, leader *node, nodes []*node) {
 
 // fetches reports whether a follower can connect to a leader on its inter-broker listener, and keeps up with it.
 func (s *state) fetches(follower, leader *node) bool {
+	if follower.hasBadSetting() {
+		return false
+	}
 	at, offered := named(leader.listeners, follower.interBroker)
 	return offered && follower.serving && s.now.After(follower.machine.lagsUntil) && s.connect(follower, follower.stores, at.name, at.address()) == leader
 }

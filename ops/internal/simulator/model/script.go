@@ -182,27 +182,6 @@ func (c connection) takeTurn() {
 	time.Sleep(time.Until(time.Now().Truncate(time.Millisecond).Add(time.Millisecond + offset)))
 }
 
-// lock always succeeds, because the simulator runs one command at a time.
-func (c connection) lock(s remote.Script) error {
-	session, end := context.WithCancelCause(context.Background())
-	defer end(nil)
-	if err := c.with(s.Step, func(m *machine) error { m.dropLock, m.lockLost = end, false; return nil }); err != nil {
-		return err
-	}
-	s.Line("locked")
-	released := make(chan error, 1)
-	go func() {
-		_, err := io.Copy(io.Discard, s.Stdin)
-		released <- err
-	}()
-	select {
-	case err := <-released:
-		return err
-	case <-session.Done():
-		return context.Cause(session)
-	}
-}
-
 // row prints a line of tab-separated fields.
 func (s script) row(fields ...any) {
 	for i, f := range fields {

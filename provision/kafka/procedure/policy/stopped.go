@@ -82,7 +82,7 @@ func (s *Startup) hosts() map[string]remote.Host {
 
 // Run starts the nodes, and waits until the quorum has a leader and their brokers have registered.
 func (s *Startup) Run(ctx context.Context) error {
-	return s.change.Clients.Fleet.Locked(ctx, s.hosts(), func() error {
+	return s.change.Clients.Fleet.Locked(ctx, s.hosts(), func(ctx context.Context) error {
 		nodes := s.change.stopped(ctx) // a recovery may have run before the machines were locked
 		if err := s.roll.ClearLeftovers(ctx, slices.Sorted(maps.Keys(s.hosts()))...); err != nil {
 			return err

@@ -1,0 +1,26 @@
+package model
+
+import "slices"
+
+// BadSetting is a static setting with which a broker registers, but fetches from no leader if its value is 1.
+const BadSetting = "replica.socket.receive.buffer.bytes"
+
+func (c *config) hasBadSetting() bool { return c.settings[BadSetting] == "1" }
+
+// isStuck reports whether a broker may stop without a full ISR: it does not fetch, or has only just begun to, and its
+// partitions lack no other replica.
+func (s *state) isStuck(n *node) bool {
+	nodes, stuck := s.nodes(), false
+	for _, p := range s.cluster.partitions {
+		if !slices.Contains(p.replicas, n.id) {
+			continue
+		}
+		if len(without(p.isr, n.id)) < len(p.replicas)-1 {
+			return false
+		}
+		if leader := s.broker(p.leader, nodes); leader != nil && !slices.Contains(p.isr, n.id) {
+			stuck = stuck || !s.fetches(n, leader) || s.now.Sub(n.machine.lagsUntil) < detectionDelay
+		}
+	}
+	return stuck
+}
