@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -23,7 +25,9 @@ import (
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/procedure"
 	"weir/provision/kafka/procedure/demotion"
+	"weir/provision/kafka/procedure/restartgate"
 	"weir/provision/message/phrase"
+	"weir/provision/remote/parallel"
 	"weir/provision/workstation/runlog"
 )
 
@@ -42,7 +46,8 @@ The command clears the settings of deleted topics, which the broker could apply 
 
 The command warns of roles that cannot move: the active controller, or the leader of a single replica.
 It exits with status 1 if a reassignment or a cordon prevents it from reordering a partition. Run it
-again to finish, also after an interruption.
+again to finish, also after an interruption. During a rolling restart or an update, it changes
+nothing and names that run, unless a hook of that run calls it.
 
 New replicas go to other brokers where possible. Once the broker is drained, it receives none, and on
 Kafka 4.3 and later it stays cordoned until the maintenance ends.`,
@@ -101,7 +106,8 @@ func (a commands) maintain(ctx context.Context, r maintenance.Request, consent *
 	if err != nil {
 		return err
 	}
-	if err = a.runMaintenance(ctx, r, plan, consent, format); !r.Enable || consent.DryRun {
+	err = a.runMaintenance(ctx, s, r, plan, consent, format)
+	if !r.Enable || consent.DryRun {
 		return err
 	}
 	if _, partial := errors.AsType[*demotion.BlockedError](err); err != nil && !partial {
@@ -124,7 +130,10 @@ func brokerID(s *opsconn.Session, machine string) (int32, error) {
 	return id, nil
 }
 
-func (a commands) runMaintenance(ctx context.Context, r maintenance.Request, plan demotion.Plan, consent *app.Consent, format app.Format) error {
+func (a commands) runMaintenance(
+	ctx context.Context, s *opsconn.Session, r maintenance.Request, plan demotion.Plan,
+	consent *app.Consent, format app.Format,
+) error {
 	expected := r.Describe(plan.Before, plan.After(), plan.Result())
 	if d, already := plan.Before.Demotion(r.Demotion.Broker, cluster.Maintenance); already && r.Demotion.Reason != "" && r.Demotion.Reason != d.Reason {
 		a.Console.Warn("ignoring --reason, because the broker is already in maintenance")
@@ -143,7 +152,7 @@ func (a commands) runMaintenance(ctx context.Context, r maintenance.Request, pla
 		a.Console.Warn(blocked.Error())
 	}
 	what := fmt.Sprintf("%s maintenance on %s, and change the leader of %s", r.Verb(), r.Machine, phrase.Count(expected.Elected, "partition"))
-	return a.Change(ctx, consent, what, func() error {
+	change := func(ctx context.Context) error {
 		defer fleet.WatchCrashes(ctx, r.Admin.Machines().All, kafka.Unit, a.Console.Warn)()
 		d, err := r.Run(ctx, plan)
 		if d == nil {
@@ -151,7 +160,26 @@ func (a commands) runMaintenance(ctx context.Context, r maintenance.Request, pla
 		}
 		a.warnOnce(d.Warnings, expected.Warnings)
 		return errors.Join(err, a.showMaintenance(format, *d))
-	})
+	}
+	return a.Change(ctx, consent, what, func() error { return a.outsideRestart(ctx, s, change) })
+}
+
+// outsideRestart calls do with the locks of the brokers' machines, because a broker that a rolling restart has stopped
+// would get no leadership. It skips unreachable machines, which may be the reason for the maintenance.
+func (a commands) outsideRestart(ctx context.Context, s *opsconn.Session, do func(context.Context) error) error {
+	if restartgate.InHook(os.Getenv, s.Cluster.Kafka.Brokers) { // the restart has the locks, and waits for this command
+		return do(ctx)
+	}
+	f := newFleet(a.App)
+	f.Pool = a.Connections().Machines(opsconn.Interactive())
+	hosts := hostsOf(s, slices.Collect(maps.Keys(s.Cluster.Kafka.Brokers)))
+	names := slices.Sorted(maps.Keys(hosts))
+	for i, err := range parallel.Map(names, func(name string) error { return f.Pool.Connect(ctx, hosts[name]) }) {
+		if err != nil {
+			delete(hosts, names[i])
+		}
+	}
+	return f.Locked(ctx, hosts, do)
 }
 
 func (a commands) warnOnce(warnings, shown []string) {
