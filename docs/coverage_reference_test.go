@@ -61,6 +61,8 @@ var coverage = []struct{ feature, tests string }{
 	},
 	{"Adding, replacing and removing machines", "TestInterruptions/replacement, TestReplaceMachine_UnderLoad_Soak, TestUp_RebalancesWhenScaling_Soak"},
 	{"Rebalancing and reassignment", "TestInterruptions/rebalance, TestSoakReassignment, TestTraffic_BalancesSkewedLoad_Soak"},
+	{"Lost locks, and a workstation that sleeps or disconnects", "TestRollingRestart_SurvivesWorkstationFaults_Soak"},
+	{"A setting that keeps a broker out of sync", "TestUp_RevertsSettingThatKeepsBrokerOutOfSync_Soak"},
 	{"Maintenance", "TestMaintenance_Scenarios, TestMaintenance_Soak"},
 	{"Racks and JBOD", "KRaft_Lifecycle/new log directory, TestUp_AppliesRacksAndRejectsRemovingUsedDisk_Soak"},
 	{"Replaced and unmounted disks, and throttled rebuilds", "TestUnmountedDisk, TestRebuild, TestDisks_Soak, TestRebuild_Soak"},

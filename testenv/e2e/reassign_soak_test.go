@@ -106,9 +106,10 @@ type backgroundOps struct {
 	out   strings.Builder
 }
 
-func (c reassignCluster) start(t *testing.T, line string) *backgroundOps {
+func (p project) start(t *testing.T, line string) *backgroundOps {
 	t.Helper()
-	b := &backgroundOps{cmd: c.command(t.Context(), append(strings.Fields(line), "--stack", c.stack)...), began: time.Now(), done: make(chan struct{})}
+	cmd := p.command(t.Context(), append(strings.Fields(line), "--stack", p.stack)...)
+	b := &backgroundOps{cmd: cmd, began: time.Now(), done: make(chan struct{})}
 	b.cmd.Stdout, b.cmd.Stderr = b, b
 	b.cmd.Cancel, b.cmd.WaitDelay = func() error { return b.cmd.Process.Signal(os.Interrupt) }, time.Minute
 	if err := b.cmd.Start(); err != nil {
