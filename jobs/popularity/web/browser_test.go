@@ -265,6 +265,18 @@ func TestEmbed_NamesUnknownView_WithChromium(t *testing.T) {
 	}
 }
 
+func TestEmbed_UpdatesBeyondSubscriberLimit_WithChromium(t *testing.T) {
+	s := newFixture(t, "a")
+	for range maxListeners {
+		s.feeds.sem <- struct{}{}
+	}
+	b := webtest.Open(t, 320, "127.0.0.1")
+	b.Navigate("http://" + s.address + "/embed")
+	b.Await(waitTimeout, "document.getElementById('pages').textContent === 'a'")
+	s.standing.Store(standingOf("b"))
+	b.Await(waitTimeout, "document.getElementById('pages').textContent === 'b'")
+}
+
 // The frame has the site's origin, so that the test can look inside.
 func TestEmbed_FitsManualsFrameAndFollowsTheme_WithChromium(t *testing.T) {
 	var pages []string

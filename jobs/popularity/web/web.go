@@ -2,7 +2,7 @@
 //
 // A ranking is computed at most once per interval, regardless of the number of clients. Popularities are
 // encoded as strings because they are exact decimals. Up to 500 clients can subscribe to /v1/events; a client
-// that takes more than five seconds to receive an event is disconnected.
+// that takes more than five seconds to receive an event is disconnected. Beyond that limit, the pages poll /v1/top.
 //
 // # Access
 //

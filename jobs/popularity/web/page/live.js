@@ -23,6 +23,7 @@ export class Live {
   end() {
     clearTimeout(this.timer);
     this.source?.close();
+    this.source = undefined;
   }
 
   connect() {
@@ -38,23 +39,25 @@ export class Live {
     source.onerror = async () => {
       const refused = source.readyState === EventSource.CLOSED;
       source.close();
-      const unknown = refused && await this.isUnknown();
+      const [kind, what] = refused ? await this.poll() : ['lost'];
       if (source !== this.source) return;
-      if (unknown) {
-        this.end();
-        this.tell('problem', {code: 400});
-      } else {
-        this.tell('lost');
-        this.again();
-      }
+      this.tell(kind, what);
+      if (kind === 'problem') this.end();
+      else this.again();
     };
     this.lostIn(silence);
   }
 
-  // isUnknown reports whether the calculator lacks the view. EventSource does not expose the status of a response.
-  async isUnknown() {
-    const response = await fetch('v1/top?n=1&view=' + encodeURIComponent(this.view)).catch(() => null);
-    return response?.status === 400;
+  // poll fetches the ranking once, and returns the arguments for tell. The calculator refuses a subscription if the view
+  // is unknown or it has too many subscribers, but EventSource does not expose the status.
+  async poll() {
+    try {
+      const response = await fetch('v1/top?view=' + encodeURIComponent(this.view));
+      if (response.status === 400) return ['problem', {code: 400}];
+      return response.ok ? ['top', await response.json()] : ['lost'];
+    } catch {
+      return ['lost'];
+    }
   }
 
   lostIn(time) {

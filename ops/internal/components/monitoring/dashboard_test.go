@@ -117,7 +117,7 @@ func TestDashboard_ShowsTimesValuesAndPendingAlerts_WithChromium(t *testing.T) {
 	const point = `((svg, box = svg.getBoundingClientRect()) => (
 		svg.dispatchEvent(new PointerEvent('%s', {clientX: box.left + box.width / 4})),
 		document.querySelector('figure b').textContent))(document.querySelector('svg'))`
-	const minutesAgo = `Math.round((updated - Date.parse(document.querySelector('h3 small').textContent)) / 60000)`
+	const minutesAgo = `Math.round((updated - Date.parse(document.querySelector('.axis').textContent)) / 60000)`
 	if got := b.Value(fmt.Sprintf(point, "pointermove") + " + ' ' + " + minutesAgo); got != "7 45" {
 		t.Errorf("under the pointer: got the value and age %q, want 7 and 45 minutes", got)
 	}
