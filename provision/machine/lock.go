@@ -86,8 +86,8 @@ type Lock struct {
 }
 
 // Acquire locks the machine against other runs. The lock is held until Release is called or the connection
-// closes, even if ctx ends, and expires 45 s after the last heartbeat. Acquire returns a *LockedError if another run
-// holds the lock, and [ErrAlias] if the same run holds it under another name.
+// closes, even if ctx is done, and expires 45 s after the last heartbeat. Acquire returns a *LockedError if another
+// run holds the lock, and [ErrAlias] if the same run holds it under another name.
 func Acquire(ctx context.Context, r remote.Runner, c Claim) (*Lock, error) {
 	return acquire(ctx, r, c, false)
 }

@@ -57,7 +57,7 @@
 //   - weir takes no partition below its minimum ISR, and the quorum not below a majority, unless a warning names that
 //     machine and that partition or the quorum.
 //   - A registered broker stops only while every partition has a full ISR, unless it has no replicas and is being
-//     removed, or it does not fetch and its partitions lack no other replica.
+//     removed, or it does not fetch and all other replicas of its partitions are in sync.
 //     weir is allowed 3 s to notice a fault, or a broker that has registered again.
 //   - A restarted broker that is in sync leads its partitions again before the next one restarts.
 //   - weir names the unreachable peers before it stops a broker that is cut off from its controller.

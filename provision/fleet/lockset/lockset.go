@@ -104,7 +104,7 @@ func Renewals(ctx context.Context) int {
 	return s.renewals
 }
 
-// Renew takes the lost locks again, and sends no request if there are none. The error is permanent if another run has
+// Renew takes the lost locks again, and sends no request if all are held. The error is permanent if another run has
 // had one of them in the meantime, because the operation's plans may then be outdated.
 func Renew(ctx context.Context) error {
 	if Check(ctx) == nil {

@@ -76,7 +76,7 @@ func (w *World) ToggleLock(name string) {
 	w.alter(name, "is locked or unlocked by another run", func(m *machine) { m.otherHolds = !m.otherHolds })
 }
 
-// ForgetLostLocks is called when a command has ended.
+// ForgetLostLocks is called when a command has exited.
 func (w *World) ForgetLostLocks() {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -7,8 +7,8 @@ const BadSetting = "replica.socket.receive.buffer.bytes"
 
 func (c *config) hasBadSetting() bool { return c.settings[BadSetting] == "1" }
 
-// isStuck reports whether a broker may stop without a full ISR: it does not fetch, or has only just begun to, and its
-// partitions lack no other replica.
+// isStuck reports whether a broker may stop without a full ISR: it does not fetch, or has only just begun to, and all
+// other replicas of its partitions are in sync.
 func (s *state) isStuck(n *node) bool {
 	nodes, stuck := s.nodes(), false
 	for _, p := range s.cluster.partitions {

@@ -45,7 +45,7 @@ func (p Pacing) For(brokers map[string]PacedBroker) fleet.Pacing {
 	}
 }
 
-// InHook reports whether an environment is that of a hook for one of the brokers, which are keyed by machine.
+// InHook reports whether an environment belongs to a hook for one of the brokers, which are keyed by machine.
 func InHook(getenv func(string) string, brokers map[string]int32) bool {
 	id, declared := brokers[getenv("WEIR_MACHINE")]
 	return declared && getenv("WEIR_BROKER_ID") == fmt.Sprint(id)

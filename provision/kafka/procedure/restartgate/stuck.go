@@ -23,8 +23,8 @@ const (
 	stuckSamples = 5
 )
 
-// lagMeter tells registered brokers that catch up from those that are stuck, for example because of a bad setting. It
-// outlasts a gate, because several gates precede one stop. A nil lagMeter finds no broker stuck.
+// lagMeter finds the registered brokers that are stuck instead of catching up, for example because of a bad setting.
+// It outlasts a gate, because several gates precede one stop. A nil lagMeter finds no broker stuck.
 type lagMeter struct {
 	mu sync.Mutex
 	// brokers lists the lagging brokers that meter describes.
@@ -105,8 +105,8 @@ func (r Roll) measureLag(ctx context.Context, v cluster.View) {
 	r.lag.sample(ctx, v, func(ctx context.Context) []progress.Work { return r.catchingUp().Replicas(ctx, v).Work })
 }
 
-// needsRestart reports whether a broker is stuck, and its partitions lack no other replica. Waiting for its ISRs would
-// then prevent the change that repairs it. Brokers that restarted in the same batch can be stuck too.
+// needsRestart reports whether a broker is stuck, and all other replicas of its partitions are in sync. Waiting for
+// its ISRs would then prevent the change that repairs it. Brokers that restarted in the same batch can be stuck too.
 func (r Roll) needsRestart(v cluster.View, id int32) bool {
 	sharesRisk := func(p cluster.Partition) bool {
 		lacksOther := slices.ContainsFunc(p.Missing(), func(other int32) bool { return other != id })
