@@ -99,6 +99,7 @@ var coverage = []struct{ feature, tests string }{
 			"TestMonitoring_SecuredClusterAcceptsOnlyItsMachines_Soak"},
 	{"HDFS and Spark", "Smoke_SparkCountsWithCheckpointsOnHDFS, HDFS_PreservesData, Spark_CountsEveryMessageOnce"},
 	{"The demo's calculator under faults", "Calculator_CountsExactlyOnceAcrossKills, TestCalculator_ExactlyOnceUnderRandomFaults_Soak, TestCalculator_RebuildRestoresHealth_Soak"},
+	{"A live ranking with nginx and rsyslog", "TestSite_LiveRecipeAndDashboard_Soak, TestSite_WrongTemplateAndClock_Soak"},
 	{"Ranking a real site, and recovering its totals", "TestSite_FollowsManual_Soak, TestSite_TotalsSurviveLostMachine_Soak, TestCalculator_ResumesFromSnapshots_Soak, TestCalculator_KeepsTotalsAcrossBreaks_Soak"},
 	{"`ops test`", "NoRoute_CopyEnforcesACLs, OpsTest_RemovesClusterAfterKill, OpsTest_RunsInParallel, OpsTest_FeedsConsumer, OpsTest_ServesContainers"},
 	{"Reusable test clusters", "Reuse_SharesResetsAndReplaces, Reuse_ReplacesChangedMachines, Reuse_NeedsRoute, " +
