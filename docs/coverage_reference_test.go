@@ -107,6 +107,8 @@ var coverage = []struct{ feature, tests string }{
 	{"`ops test` in CI jobs", "OpsTest_RunsInCIJobs, OpsTest_FillsCache, OpsTest_SharesEngine"},
 	{"Containers without a route to their addresses", "NoRoute_CopyEnforcesACLs, NoRoute_ExamplesNeedTheirACL, NoRoute_StackSurvivesRestarts"},
 	{"TypeScript and Python programs, topics with a client's credentials, and `pulumi import`", "Examples_PlatformAndApplication"},
+	{"Users with a client's credentials, `getTopic`, drift checks and failed logins", "TestTeam_SharesPlatformCluster_Soak, " +
+		"TestTeam_ManagesUsersInForeignCluster_Soak, TestTeam_ComparesWithForeignCluster_Soak"},
 	{"Renames, previews and consents with the Pulumi CLI", "Program_KeepsDeclaredObjects, Program_DeletesOnlyItsOwnTopics, Program_PreviewNamesLosses, Program_HintsWorkAfterFaults, Program_ConfirmsIrreversibleSteps, TestProgram_KeepsOtherComponents_Soak, TestProgram_UpgradesFromRelease_Soak"},
 	{"`Cluster` resources in Go and YAML", "Component_GoExampleSurvivesReplacedMachine, TestComponent_YAMLExample_Soak, TestManual_YAMLSnippetsPreview_Soak"},
 	{"Replica moves and verification with the Pulumi CLI", "TestProgram_Lifecycle_Soak, TestProgram_Verification_Soak"},

@@ -17,7 +17,7 @@ const (
 	maxProvisionDirectories = 20
 	maxReadmeWords          = 1200
 	maxContributingWords    = 2000
-	maxManualWords          = 39200
+	maxManualWords          = 39600
 )
 
 var sourceRoots = []string{"infra", "provision", "jobs", "ops", "testenv"}

@@ -16,10 +16,10 @@ import (
 )
 
 // clientManual is the section that describes the provider's configuration.
-const clientManual = "docs/pulumi-cluster.md#topics-in-an-applications-stack"
+const clientManual = "docs/application-stacks.md#connect"
 
-// Config holds the credentials of a Kafka client, with which the provider manages each Topic that lists no brokers. No other
-// resource needs them.
+// Config holds the credentials of a Kafka client, with which the provider manages each Topic and User that
+// lists no brokers, and looks up topics. No other resource needs them.
 type Config struct {
 	// The brokers' addresses as host:port, separated by commas. They replace those in clientConfig.
 	BootstrapServers string `pulumi:"bootstrapServers,optional"`

@@ -53,7 +53,7 @@ func TestImport_FailsWithoutReadingAnything(t *testing.T) {
 	server := serve(t)
 	for kind := range registered(t, &Env{}).kinds {
 		want := "docs/adopt.md"
-		if kind == "Topic" {
+		if kind == topicKind || kind == userKind {
 			want = "bootstrapServers"
 		}
 		_, err := server.Read(p.ReadRequest{ID: "orders", Urn: resource.URN("urn:pulumi:dev::shop::weir:index:" + kind + "::orders")})

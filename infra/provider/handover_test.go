@@ -104,7 +104,7 @@ func TestHandover_CoversEveryResourceType(t *testing.T) {
 			continue
 		}
 		kind, inputs := strings.TrimPrefix(token, "weir:index:"), typeSpec{Properties: r.InputProperties, Required: r.RequiredInputs}
-		if kind == "Topic" { // Examples_PlatformAndApplication covers a topic without brokers
+		if kind == "Topic" || kind == "User" { // end-to-end tests cover them without brokers
 			inputs.Required = append(inputs.Required, "brokers")
 		}
 		same := inputs.example(spec.Types, "127.0.0.1").AsMap().Set("deleteData", property.New(true))

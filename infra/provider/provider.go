@@ -93,6 +93,7 @@ func inferred(env *Env) (p.Provider, error) {
 		}).
 		WithModuleMap(map[tokens.ModuleName]tokens.ModuleName{"provider": "index", "lifecycle": "index"}).
 		WithResources(env.kinds.resources()...).
+		WithFunctions(infer.Function(&GetTopic{env}), infer.Function(&GetTopics{env})).
 		Build()
 }
 

@@ -61,6 +61,9 @@ func adaptToPrograms(t *testing.T, pkg *pschema.PackageSpec) {
 		case "Topic":
 			spec.Description += example(t, "python", "application/__main__.py") +
 				"\n\n## Import\n\nThe ID is the topic's name. The provider must have a client's credentials.\n\n```sh\npulumi import weir:index:Topic orders shop.orders\n```"
+		case "User":
+			spec.Description += "\n\n## Import\n\nThe ID is the user's name. The provider must have a client's " +
+				"credentials.\n\n```sh\npulumi import weir:index:User checkout shop-checkout\n```"
 		case "Machine": // infer could not decode older states if the field were required
 			spec.Required = append(spec.Required, "ipAddress")
 		case "Instances", "Preflight", "Rebalance", "Verification":

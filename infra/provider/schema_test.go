@@ -175,6 +175,13 @@ func TestSchemaIsUpToDate(t *testing.T) {
 		describe(name+"State", spec.Properties)
 		pkg.Resources[token] = spec
 	}
+	for token, spec := range pkg.Functions {
+		name := "G" + strings.TrimPrefix(token, "weir:index:g")
+		spec.Description = all[name].text
+		describe(name+"Args", spec.Inputs.Properties)
+		describe(name+"Result", spec.ReturnType.ObjectTypeSpec.Properties)
+		pkg.Functions[token] = spec
+	}
 	addCluster(t, &pkg)
 	addConfig(&pkg, all["Config"])
 	adaptToPrograms(t, &pkg)

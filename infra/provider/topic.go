@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 
 	p "github.com/pulumi/pulumi-go-provider"
@@ -246,7 +247,7 @@ func (t Topic) Update(ctx context.Context, req infer.UpdateRequest[TopicArgs, To
 	res.Output.setOwnership(was.after(req.Inputs))
 	var err error
 	if res.Output.ClusterID, err = t.env.checkClientChange(ctx, req.Inputs, req.State.ClusterID); err != nil {
-		if req.DryRun && req.Inputs.sameAs(req.State.TopicArgs) { // the diff has warned
+		if skipsUpdate(err, req.DryRun, req.Inputs.sameAs(req.State.TopicArgs)) {
 			return infer.UpdateResponse[TopicState]{Output: req.State}, nil
 		}
 		return res, err
@@ -258,11 +259,18 @@ func (t Topic) Update(ctx context.Context, req infer.UpdateRequest[TopicArgs, To
 	}
 	declared.Adopted = was.Adopted
 	res.Output.track(ctx, &declared, func(current cluster.ExistingTopic) ownership { return was.observe(ctx, current) })
+	t.guardMissing(ctx, &declared, req)
 	edited := req.State.factorEdited(req.Inputs)
 	if edited {
 		declared.Reassigns = t.mayReassign(req.Inputs)
 	}
 	if req.DryRun {
+		// After a failed refresh, the preview must pass, so that the update can store new credentials.
+		if declared.IfMissing != nil && req.State.Unreachable == nil {
+			if _, err := t.describe(ctx, req.Inputs); errors.Is(err, kafka.ErrNoTopic) {
+				return res, declared.IfMissing
+			}
+		}
 		was.warnOfClaim(ctx, req.Inputs)
 		t.env.explainNewBrokers(ctx, req.State.Brokers, req.Inputs.Brokers)
 		return res, t.previewChange(ctx, req.Inputs, declared, req.State.TopicArgs)
@@ -274,6 +282,28 @@ func (t Topic) Update(ctx context.Context, req infer.UpdateRequest[TopicArgs, To
 		res.Output.Applied.ReplicationFactor, res.Output.Reassigning = int(declared.Applied.ReplicationFactor), req.State.Reassigning
 	}
 	return res, err
+}
+
+// guardMissing keeps an update by the Pulumi CLI, which may not refresh, from silently creating an empty topic.
+// It only warns if the listed brokers were down or have changed, because no refresh could have planned the creation.
+func (t Topic) guardMissing(
+	ctx context.Context, declared *topics.Topic, req infer.UpdateRequest[TopicArgs, TopicState],
+) {
+	if t.env.Driver != PulumiCLI {
+		return
+	}
+	name := req.Inputs.Name
+	sameBrokers := req.State.Unreachable == nil && reflect.DeepEqual(req.State.Brokers, req.Inputs.Brokers)
+	if len(req.Inputs.Brokers) == 0 || sameBrokers {
+		declared.IfMissing = hint.Wrap(fmt.Errorf("topic %s was deleted outside this stack", name),
+			"to create it again without its records, run pulumi up --refresh")
+		return
+	}
+	record := declared.OnCreated
+	declared.OnCreated = func(id string) {
+		record(id)
+		recorder.Warn(ctx, "topic "+name+" was missing, and has been created without its records")
+	}
 }
 
 // declared converts the inputs. Only ops reassigns a topic without an edit, because its plan shows that step.
@@ -319,9 +349,9 @@ func (t Topic) ensure(ctx context.Context, a TopicArgs, declared topics.Topic, g
 func (t Topic) Read(ctx context.Context, req infer.ReadRequest[TopicArgs, TopicState]) (infer.ReadResponse[TopicArgs, TopicState], error) {
 	a := req.Inputs
 	clusterID, err := t.env.checkClientRead(ctx, a, req.State.ClusterID)
-	if refresh := req.State.Applied != nil; err != nil && refresh { // it has the previous credentials, which may be revoked
-		cause, _ := hint.Split(hint.Message(err))
-		recorder.Warn(ctx, "the topic was not refreshed with the last update's credentials: "+cause)
+	if refresh := req.State.Applied != nil; err != nil && refresh {
+		req.Inputs.Unreachable = skipRefresh(ctx, err)
+		req.State.Unreachable = req.Inputs.Unreachable
 		return infer.ReadResponse[TopicArgs, TopicState](req), nil
 	} else if err != nil {
 		return infer.ReadResponse[TopicArgs, TopicState]{}, err

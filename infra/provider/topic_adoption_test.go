@@ -2,6 +2,7 @@ package provider
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -37,8 +38,6 @@ func TestTopic_RecordsAdoption(t *testing.T) {
 		"create recreated diff+create":                true,
 		"create recreated refresh+rename":             true,
 		"create recreated keep+update update refresh": false,
-		"create deleted update refresh":               false,
-		"create deleted update recreated refresh":     true,
 		"create older refresh":                        false,
 		"create older refresh recreated refresh":      true,
 		"create older update recreated refresh":       true,
@@ -59,6 +58,16 @@ func TestTopic_RecordsAdoption(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestTopic_UpdateDoesNotRecreate(t *testing.T) {
+	for _, steps := range []string{"create deleted update", "create deleted preview+update"} {
+		b := kafkatest.StartTopicBroker(t)
+		_, err := runTopicSteps(t, b, steps)
+		if exists := b.Delete("t"); exists || !strings.Contains(fmt.Sprint(err), "--refresh") {
+			t.Errorf("%s: got %v and a topic: %t, want a refusal that names --refresh", steps, err, exists)
+		}
 	}
 }
 

@@ -9,49 +9,19 @@ import (
 
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi-go-provider/infer"
-	"github.com/pulumi/pulumi/sdk/v3/go/common/resource"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
 	"weir/infra/provider/internal/adapter"
-	"weir/infra/provider/internal/recorder"
 	"weir/infra/provider/internal/update"
 	"weir/provision/kafka"
 	"weir/provision/kafka/client/appclient"
 	"weir/provision/message/hint"
-	"weir/provision/remote"
 )
 
-const clusterIDKey = "clusterId"
-
-// usesClient reports whether a resource is a topic that the provider manages with its [Config].
-func usesClient(urn resource.URN, properties property.Map) bool {
-	return update.KindOf(urn) == topicKind && listsNoBrokers(properties)
-}
-
-func listsNoBrokers(properties property.Map) bool {
-	brokers := properties.Get("brokers")
-	return brokers.IsNull() || brokers.IsArray() && brokers.AsArray().Len() == 0
-}
-
-// diff also checks the cluster's identity, because the configuration can be pointed at another cluster that has a topic with the same name.
-// An unreachable cluster and a missing permission do not fail the diff, because the same update may start the brokers or grant it.
 func (t Topic) diff(ctx context.Context, req p.DiffRequest, compare update.Diff) (p.DiffResponse, error) {
-	res, err := compare(ctx, req)
-	if err != nil || !listsNoBrokers(req.Inputs) {
-		return res, err
-	}
-	name := adapter.TextAt(req.State, "name")
-	client, err := t.env.clientIn(ctx, adapter.TextAt(req.State, clusterIDKey))
-	if err != nil && !isUnreachable(err) {
-		return res, err
-	} else if err == nil {
-		err = client.Require(ctx, name, "DescribeConfigs")
-	}
-	if err != nil {
-		recorder.Warn(ctx, "topic "+name+" was not compared with the cluster: "+hint.Message(err))
-		res.HasChanges = res.HasChanges || !isUnreachable(err) // the update checks again
-	}
-	return res, nil
+	return t.env.diffInCluster(ctx, req, compare, func(client *appclient.Client) error {
+		return client.Require(ctx, adapter.TextAt(req.State, "name"), "DescribeConfigs")
+	})
 }
 
 // sameAs reports whether two versions of the inputs differ at most in the computed one.
@@ -65,30 +35,22 @@ func (Topic) WireDependencies(f infer.FieldSelector, _ *TopicArgs, state *TopicS
 	f.OutputField(&state.ClusterID).AlwaysKnown()
 }
 
-// importTopic reads a topic by its name.
-func importTopic(ctx context.Context, req p.ReadRequest, read adapter.Read) (p.ReadResponse, error) {
-	if problems := kafka.ValidateTopic(kafka.Topic{Name: req.ID, Partitions: 1, ReplicationFactor: 1}, 1, kafka.Newest); len(problems) > 0 {
-		return p.ReadResponse{}, errors.New(problems[0].Message)
+// importTopic returns the inputs for reading a topic by its name.
+func importTopic(name string) (property.Map, error) {
+	if err := validateTopicName(name); err != nil {
+		return property.Map{}, err
 	}
-	req.Inputs = property.NewMap(map[string]property.Value{"name": property.New(req.ID), "partitions": property.New(0.0), "replicationFactor": property.New(0.0)})
-	req.Properties = req.Inputs
-	res, err := read(ctx, req)
-	if reason := adapter.TextAt(res.Inputs, "unreachable"); reason != "" {
-		return p.ReadResponse{}, errors.New(reason)
-	} else if err == nil && res.ID == "" { // the engine would import the zero values that infer adds
-		return p.ReadResponse{}, fmt.Errorf("topic %s does not exist", req.ID)
-	}
-	return res, err
+	return property.NewMap(map[string]property.Value{
+		"name": property.New(name), "partitions": property.New(0.0), "replicationFactor": property.New(0.0),
+	}), nil
 }
 
-// clientIn returns the configured client, if it is connected to the cluster that a topic's state records. clusterID can be empty.
-func (e *Env) clientIn(ctx context.Context, clusterID string) (*appclient.Client, error) {
-	client, err := e.client.get(ctx)
-	if err == nil && clusterID != "" && clusterID != client.ClusterID {
-		return nil, hint.Wrap(fmt.Errorf("the topic is in cluster %s, but the provider connects to cluster %s", clusterID, remote.Plain(client.ClusterID)),
-			"correct the provider's configuration; to forget the topic without deleting it, run: pulumi state delete %s", remote.Quote(string(update.URN(ctx))))
+func validateTopicName(name string) error {
+	problems := kafka.ValidateTopic(kafka.Topic{Name: name, Partitions: 1, ReplicationFactor: 1}, 1, kafka.Newest)
+	if len(problems) > 0 {
+		return errors.New(problems[0].Message)
 	}
-	return client, err
+	return nil
 }
 
 // checkClientRead returns the cluster id to record, or nil for a topic that lists its brokers.
@@ -134,7 +96,7 @@ func (e *Env) checkClientDeletion(ctx context.Context, state TopicState) error {
 	}
 	client, err := e.clientIn(ctx, *state.ClusterID)
 	if err != nil {
-		return hint.Wrap(err, "pulumi destroy uses the last update's credentials unless you pass --run-program")
+		return hint.Wrap(err, destroyHint)
 	}
 	return client.Require(ctx, state.Name, "Delete")
 }

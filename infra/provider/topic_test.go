@@ -70,10 +70,13 @@ func mockCreateTopics(t *testing.T, code sarama.KError) *sarama.MockBroker {
 	return broker
 }
 
-func topicAt(broker *sarama.MockBroker) property.Map {
+func topicAt(broker *sarama.MockBroker) property.Map { return topicAtAddress(broker.Addr()) }
+
+func topicAtAddress(address string) property.Map {
 	return property.NewMap(object{
 		"name": text("t"), "partitions": property.New(1.0), "replicationFactor": property.New(1.0),
-		"brokers": list(property.New(object{"machine": text("m1"), "address": text(broker.Addr()), "connection": connectionAt("127.0.0.1")})),
+		"brokers": list(property.New(object{"machine": text("m1"), "address": text(address),
+			"connection": connectionAt("127.0.0.1")})),
 	})
 }
 
@@ -98,7 +101,9 @@ func serveEnv(ctx context.Context, t *testing.T, env *Env) integration.Server {
 }
 
 func TestTopicUpdate_PulumiReassignsOnlyAfterAnEdit(t *testing.T) {
-	current := topicAt(mockCreateTopics(t, sarama.ErrNoError))
+	broker := kafkatest.StartTopicBroker(t)
+	broker.Put("t", kafkatest.Log{})
+	current := topicAtAddress(broker.Address)
 	for name, c := range map[string]struct {
 		applied              float64
 		keep, moves, refused bool

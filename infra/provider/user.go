@@ -3,13 +3,11 @@ package provider
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"path"
 	"slices"
 	"sync"
 
-	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi-go-provider/infer"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
@@ -29,45 +27,62 @@ import (
 	"weir/provision/workstation/runlog"
 )
 
-// User is a user of a secured cluster, with its password and ACLs. Manually added ACLs are kept until the user
-// is removed.
+// User is a user of a secured cluster, with its password, ACLs and quotas. Without brokers, it uses the provider's
+// credentials, and changes only what it has created or imported. With brokers, manually added ACLs are kept until the
+// user is removed.
 type User struct{ env *Env }
 
 const userKind update.Kind = "User"
 
 func (u User) descriptor() descriptor {
-	return descriptor{resource: infer.Resource(&u), traits: adapter.Traits{BatchedReads: true}, rules: update.Rules{
+	traits := adapter.Traits{BatchedReads: true, Import: importUser, Passive: shortForms}
+	return descriptor{resource: infer.Resource(&u), traits: traits, removalWarnings: warnOfNewName, rules: update.Rules{
 		Identity: []string{"name"}, Locations: update.ByBroker,
 		ClusterID: u.env.clusterID, ComparesClusters: func(property.Map) bool { return true },
 		Detail:   func(inputs property.Map) any { return adapter.Decode[UserArgs](inputs).grant() },
-		HandOver: u.handOver, Checked: u.env.warnOfDuplicate,
+		HandOver: u.handOver, Checked: u.env.warnOfDuplicate, Diff: u.diff,
 	}}
 }
 
 // UserArgs holds the inputs of the User resource.
 type UserArgs struct {
-	// All of the cluster's brokers.
-	Brokers []BrokerRef `pulumi:"brokers"`
-	// The Kafka version. Defaults to 3.9.2.
+	// All of the cluster's brokers, with root access to their machines. If omitted, the provider's client credentials
+	// are used.
+	Brokers []BrokerRef `pulumi:"brokers,optional"`
+	// The Kafka version of the listed brokers. Defaults to 3.9.2.
 	KafkaVersion *string `pulumi:"kafkaVersion,optional"`
 	// The username, which also appears in the certificate subject CN=NAME,OU=users. For an OAuth user, it is
 	// oauth:SUBJECT. Changing it creates a new user and removes all ACLs and passwords of the old one.
 	Name string `pulumi:"name" provider:"replaceOnChanges"`
-	// The ACLs that allow or deny operations to the user. weir adds deny ACLs for its own topics, groups and
+	// The topics that the user may produce to. In this and the other lists, a trailing * matches by prefix.
+	Write []string `pulumi:"write,optional"`
+	// The topics that the user may consume from.
+	Read []string `pulumi:"read,optional"`
+	// The consumer groups that the user may join.
+	Groups []string `pulumi:"groups,optional"`
+	// The application.id of each Kafka Streams application that the user runs.
+	Streams []string `pulumi:"streams,optional"`
+	// Additional rules for permissions that the other lists do not cover.
+	ACLs []UserRule `pulumi:"acls,optional"`
+	// Single ACLs of the user. weir adds those of the other lists, and deny ACLs for its own topics, groups and
 	// transactional IDs if a wildcard or prefix covers them.
 	Rights []Right `pulumi:"rights,optional"`
 	// The user's quotas, keyed by their Kafka names, such as producer_byte_rate.
 	Quotas map[string]float64 `pulumi:"quotas,optional"`
-	// The brokers' port for password authentication. If unset, the user has no password and authenticates with
-	// a certificate.
+	// The brokers' port for password authentication. If brokers are listed and it is unset, the user has no password.
+	// Without brokers, it is needed only to test passwords that the provider's listener does not accept.
 	PasswordPort *int `pulumi:"passwordPort,optional"`
-	// Whether to revoke all passwords of the user, including those that weir did not create. It excludes passwordPort.
+	// Whether the user authenticates in another way, such as with a certificate. If brokers are listed, this also
+	// revokes the passwords that weir did not create. It excludes password and passwordPort.
 	Passwordless *bool `pulumi:"passwordless,optional"`
 	// The PEM-encoded CA certificate that clients use to verify the brokers.
 	Authority *string `pulumi:"authority,optional"`
 	// The password. If unset, one is generated. After a change, the old password stays valid until it is
-	// revoked with ops user password --revoke-old.
+	// revoked with revokeOldPassword or, if brokers are listed, with ops user password --revoke-old.
 	Password *string `pulumi:"password,optional" provider:"secret"`
+	// Whether to revoke the previous password. While it is set, a new password replaces the current one immediately,
+	// and keeps its mechanism. It excludes brokers.
+	RevokeOldPassword *bool `pulumi:"revokeOldPassword,optional"`
 	// Computed: the time at which a password rotation was last requested through ops.
 	Rotated *string `pulumi:"rotated,optional"`
 	// Computed: normally empty. If a refresh finds that the cluster rejects the password, or that a passwordless
@@ -98,11 +113,20 @@ type Right struct {
 type UserState struct {
 	UserArgs
 	lifecycle.Seen
-	// The user's current password. It is absent for users that authenticate with a certificate.
+	// The user's current password. It is absent for a passwordless user, and for an imported one until its password
+	// is declared.
 	Login *UserLogin `pulumi:"login,optional"`
 	// The ACLs and quotas that were last applied. They are stored separately because a refresh removes from the
 	// inputs any that are missing in the cluster.
 	Applied *UserGrant `pulumi:"applied,optional"`
+	// The ID of the user's cluster, if the provider's credentials manage it. The user is never changed or deleted in
+	// another cluster.
+	ClusterID *string `pulumi:"clusterId,optional"`
+	// The SASL mechanisms whose passwords the provider's credentials have set or imported.
+	OwnedMechanisms []string `pulumi:"ownedMechanisms,optional"`
+	// Whether the provider's credentials found the user instead of creating or importing it. If so, they add no deny
+	// ACLs or quotas.
+	Adopted *bool `pulumi:"adopted,optional"`
 }
 
 // UserGrant holds a user's ACLs and quotas, which can be changed outside of weir.
@@ -137,13 +161,22 @@ func (r Right) acl() access.ACL {
 	return access.ACL{Resource: r.Resource, Name: r.Name, Prefix: value(r.Prefix), Operation: r.Operation, Deny: value(r.Deny), Host: valueOr(r.Host, access.Anywhere)}
 }
 
-// denial converts one of [access.Denials], which apply to all hosts.
-func denial(a access.ACL) Right {
-	r := Right{Resource: a.Resource, Name: a.Name, Operation: a.Operation, Deny: &a.Deny}
-	if a.Prefix {
-		r.Prefix = &a.Prefix
+// rightsOf converts ACLs, and omits their defaults.
+func rightsOf(acls []access.ACL) (all []Right) {
+	for _, a := range acls {
+		r := Right{Resource: a.Resource, Name: a.Name, Operation: a.Operation}
+		if a.Prefix {
+			r.Prefix = &a.Prefix
+		}
+		if a.Deny {
+			r.Deny = &a.Deny
+		}
+		if a.Host != access.Anywhere {
+			r.Host = &a.Host
+		}
+		all = append(all, r)
 	}
-	return r
+	return all
 }
 
 func (u UserArgs) grant() *UserGrant { return &UserGrant{u.Rights, u.Quotas} }
@@ -183,23 +216,38 @@ func (g UserGrant) within(owned access.User) *UserGrant {
 }
 
 func (s UserState) stored() users.Stored {
-	return users.Stored{Grant: s.Applied.user(), Login: (*users.Login)(s.Login), Refused: s.Refused != nil}
+	stored := users.Stored{
+		Grant: s.Applied.user(), Login: (*users.Login)(s.Login), Refused: s.Refused != nil, Adopted: value(s.Adopted),
+	}
+	stored.Grant.Passwords = s.OwnedMechanisms
+	if len(s.Brokers) > 0 && s.Login != nil { // for an update that stops listing the brokers
+		stored.Grant.Passwords = []string{s.Login.Mechanism}
+	}
+	return stored
 }
 
 // declared converts the inputs. A cluster is shared if it uses custom listeners.
 func (u User) declared(ctx context.Context, a UserArgs) users.User {
-	return users.User{
+	user := users.User{
 		Name: a.Name, Grant: a.grant().user(), CACertificate: value(a.Authority),
 		Shared:       slices.ContainsFunc(a.Brokers, func(b BrokerRef) bool { return path.Base(value(b.Properties)) == kafka.LoginFile }),
 		PasswordPort: a.PasswordPort, Passwordless: value(a.Passwordless), Password: a.Password, Rotated: value(a.Rotated), Rotates: u.env.Rotate[a.Name] != "",
 		Report: recorder.StepReporter(ctx), Warn: func(text string) { recorder.Warn(ctx, text) },
 		ReinstatesCertificates: consent.Covers(u.env.ReinstateCertificates, a.Name),
 	}
+	if a.usesClient(ctx) {
+		user.Shared = true
+		user.Restricted = &users.Restricted{RevokesOld: value(a.RevokeOldPassword)}
+	}
+	return user
 }
 
 // connected is like declared, and adds the clients for an existing cluster.
 func (u User) connected(ctx context.Context, a UserArgs) (user users.User, err error) {
 	user = u.declared(ctx, a)
+	if user.Restricted != nil {
+		return user, u.connectClient(ctx, &user)
+	}
 	version, brokers := kafka.VersionOrDefault(valueOr(a.KafkaVersion, kafka.DefaultVersion)), brokersAt(a.Brokers...)
 	user.Client = adminapi.Access{Client: "weir", Version: version.Protocol, Negotiates: version.Negotiates, Dialer: u.env.clients().Dialer(brokers), Answer: adminpool.DescribeTimeout}
 	user.Brokers = u.env.clients().CredentialSources(brokers)
@@ -207,49 +255,22 @@ func (u User) connected(ctx context.Context, a UserArgs) (user users.User, err e
 	return user, err
 }
 
-// Check validates the user, protects weir's own resources from its wildcards, and records any request to rotate the password.
-func (u User) Check(ctx context.Context, req infer.CheckRequest) (infer.CheckResponse[UserArgs], error) {
-	a, failures, err := infer.DefaultCheck[UserArgs](ctx, req.NewInputs)
-	a.Unreachable, a.Refused, a.Rotated = nil, nil, nil
-	if previous, known := req.OldInputs.GetOk("rotated"); known && previous.IsString() {
-		text := previous.AsString()
-		a.Rotated = &text
-	}
-	if at := u.env.Rotate[a.Name]; at != "" {
-		a.Rotated = &at
-	}
-	for i, r := range a.Rights {
-		if host := valueOr(r.Host, access.Anywhere); host != access.Anywhere {
-			if err := access.ValidateHost(host, kafka.VersionOrDefault(valueOr(a.KafkaVersion, kafka.DefaultVersion)).Features.Has(kafka.HostNetworks)); err != nil {
-				failures = append(failures, p.CheckFailure{Property: fmt.Sprintf("rights[%d].host", i), Reason: err.Error()})
-			}
-			host = access.Host(host)
-			a.Rights[i].Host = &host
-		}
-	}
-	for _, acl := range access.Denials(a.Name, a.grant().user().ACLs) {
-		a.Rights = append(a.Rights, denial(acl))
-	}
-	if given, _ := req.NewInputs.GetOk("password"); !given.IsNull() && a.PasswordPort == nil && !req.NewInputs.Get("passwordPort").HasComputed() {
-		failures = append(failures, p.CheckFailure{Property: "passwordPort", Reason: "is required when password is set; use the brokers' SASL/SCRAM port (9096 by default)"})
-	}
-	if given, _ := req.NewInputs.GetOk("authority"); a.PasswordPort != nil && given.IsNull() {
-		failures = append(failures, p.CheckFailure{Property: "authority", Reason: "is required for password authentication; use the cluster's CA certificate (the trust output of weir.Kafka)"})
-	}
-	if value(a.Passwordless) && !req.NewInputs.Get("passwordPort").IsNull() {
-		failures = append(failures, p.CheckFailure{Property: "passwordless", Reason: "cannot be combined with passwordPort"})
-	}
-	if a.Password != nil && !req.NewInputs.Get("password").HasComputed() {
-		if err := access.ValidatePassword(*a.Password); err != nil {
-			failures = append(failures, p.CheckFailure{Property: "password", Reason: err.Error()})
-		}
-	}
-	return infer.CheckResponse[UserArgs]{Inputs: a, Failures: failures}, err
-}
-
 // Read describes the user. If no broker is reachable, it keeps the last known state.
 func (u User) Read(ctx context.Context, req infer.ReadRequest[UserArgs, UserState]) (infer.ReadResponse[UserArgs, UserState], error) {
-	a, state := req.Inputs, UserState{Login: req.State.Login, Applied: req.State.Applied}
+	a := req.Inputs
+	state := UserState{
+		Login: req.State.Login, Applied: req.State.Applied,
+		OwnedMechanisms: req.State.OwnedMechanisms, Adopted: req.State.Adopted,
+	}
+	var err error
+	state.ClusterID, err = u.checkClient(ctx, a, req.State.ClusterID, userReadOperations...)
+	if refresh := req.State.Applied != nil; err != nil && refresh {
+		req.Inputs.Unreachable = skipRefresh(ctx, err)
+		req.State.Unreachable = req.Inputs.Unreachable
+		return infer.ReadResponse[UserArgs, UserState](req), nil
+	} else if err != nil {
+		return infer.ReadResponse[UserArgs, UserState]{}, err
+	}
 	if state.Applied == nil {
 		state.Applied = a.grant()
 	}
@@ -268,6 +289,8 @@ func (u User) Read(ctx context.Context, req infer.ReadRequest[UserArgs, UserStat
 		reason := err.Error()
 		recorder.Warn(ctx, reason)
 		a.Unreachable = &reason
+	case adapter.ReadsByID(ctx):
+		return imported(req.ID, state.ClusterID, current), nil
 	default:
 		drift, refused := u.drift(ctx, user, state.stored(), current)
 		a.Unreachable, a.Refused = nil, refused
@@ -338,6 +361,9 @@ func (u User) preview(ctx context.Context, a UserArgs, previous UserState, isNew
 		planCluster(ctx, runlog.Plan{Unknown: lifecycle.UnknownPlan}, nil, nil)
 		return nil
 	}
+	if a.usesClient(ctx) {
+		return u.previewWithClient(ctx, a, previous, isNew)
+	}
 	current, remark, unless := access.User{}, "if the user already exists, its passwords and manually added ACLs are kept", ""
 	user, newCluster := u.declared(ctx, a), false
 	if a.Brokers, newCluster = u.env.existingBrokers(a.Brokers); !newCluster {
@@ -404,20 +430,31 @@ func (u User) describe(ctx context.Context, a UserArgs) (user users.User, curren
 // Create creates the user, or adopts an existing user with the same name.
 func (u User) Create(ctx context.Context, req infer.CreateRequest[UserArgs]) (infer.CreateResponse[UserState], error) {
 	res := infer.CreateResponse[UserState]{ID: req.Inputs.Name, Output: UserState{UserArgs: req.Inputs}}
-	inherited := update.Predecessor[UserState](ctx, u.env.update).inheritedBy(req.Inputs)
+	clusterID, err := u.checkClient(ctx, req.Inputs, nil, changeOperations(req.Inputs, nil)...)
+	if err != nil {
+		return res, err
+	}
+	predecessor := update.Predecessor[UserState](ctx, u.env.update)
+	if clusterID != nil {
+		predecessor = update.PredecessorIn[UserState](ctx, u.env.update, *clusterID)
+	}
+	inherited := predecessor.inheritedBy(req.Inputs)
 	isNew := inherited.Applied == nil
 	if req.DryRun {
 		return res, u.preview(ctx, req.Inputs, inherited, isNew)
 	}
-	var err error
 	res.Output, err = u.apply(ctx, req.Inputs, inherited, isNew)
+	res.Output.ClusterID = clusterID
 	return res, err
 }
 
 // inheritedBy returns the part of the state that a new resource for the same user takes over. A new password would use up the
 // second SCRAM mechanism. The other ACLs remain with the old resource, which may still be declared.
 func (s UserState) inheritedBy(a UserArgs) UserState {
-	inherited := UserState{UserArgs: UserArgs{Refused: s.Refused}, Login: s.Login}
+	inherited := UserState{UserArgs: UserArgs{Refused: s.Refused}, Login: s.Login, Adopted: s.Adopted}
+	if !value(a.Passwordless) {
+		inherited.OwnedMechanisms = s.OwnedMechanisms
+	}
 	if s.Applied != nil {
 		both := access.User{ACLs: a.grant().user().ACLs, Quotas: maps.Clone(s.Applied.Quotas)}
 		maps.DeleteFunc(both.Quotas, func(name string, _ float64) bool { _, declared := a.Quotas[name]; return !declared })
@@ -445,7 +482,7 @@ func (u User) revokeUndeclared(ctx context.Context, old UserState, declared *Use
 		return nil
 	}
 	u.redact(ctx, old.UserArgs, old.Login)
-	user, err := u.connected(ctx, old.UserArgs)
+	user, err := u.connectedForRemoval(ctx, old)
 	if err == nil {
 		err = user.HandOver(ctx, old.stored(), declared.user())
 	}
@@ -456,19 +493,28 @@ func (u User) revokeUndeclared(ctx context.Context, old UserState, declared *Use
 // WireDependencies keeps the password known in a preview that changes only ACLs or quotas.
 func (User) WireDependencies(f infer.FieldSelector, _ *UserArgs, state *UserState) {
 	f.OutputField(&state.Login).AlwaysKnown()
+	f.OutputField(&state.ClusterID).AlwaysKnown()
 }
 
 // Update applies the declared ACLs, quotas and password.
 func (u User) Update(ctx context.Context, req infer.UpdateRequest[UserArgs, UserState]) (infer.UpdateResponse[UserState], error) {
+	clusterID, err := u.checkClient(ctx, req.Inputs, req.State.ClusterID,
+		changeOperations(req.Inputs, req.State.Applied)...)
+	if err != nil && skipsUpdate(err, req.DryRun, req.Inputs.sameAs(req.State.UserArgs)) {
+		return infer.UpdateResponse[UserState]{Output: req.State}, nil
+	} else if err != nil {
+		return infer.UpdateResponse[UserState]{}, err
+	}
 	if req.DryRun {
 		u.env.explainNewBrokers(ctx, req.State.Brokers, req.Inputs.Brokers)
-		state := UserState{UserArgs: req.Inputs} // a missing output is unknown in a preview
+		state := UserState{UserArgs: req.Inputs, ClusterID: clusterID} // a missing output is unknown in a preview
 		if u.declared(ctx, req.Inputs).KeepsLogin(req.State.stored()) && !slices.Contains(adapter.UnknownInputs(ctx), "password") {
 			state.Login = req.State.Login
 		}
 		return infer.UpdateResponse[UserState]{Output: state}, u.preview(ctx, req.Inputs, req.State, false)
 	}
 	state, err := u.apply(ctx, req.Inputs, req.State, false)
+	state.ClusterID = clusterID
 	return infer.UpdateResponse[UserState]{Output: state}, err
 }
 
@@ -482,6 +528,8 @@ func (u User) apply(ctx context.Context, a UserArgs, previous UserState, isNew b
 		recorder.From(ctx).Failed(err)
 		if err != nil && begun {
 			state.Applied = previous.Applied.union(state.Applied)
+			owned := slices.Concat(previous.OwnedMechanisms, state.OwnedMechanisms)
+			state.OwnedMechanisms = slices.Compact(slices.Sorted(slices.Values(owned)))
 			err = lifecycle.UnfinishedError(hint.Message(err))
 		}
 	}()
@@ -498,6 +546,10 @@ func (u User) apply(ctx context.Context, a UserArgs, previous UserState, isNew b
 			return state, err
 		}
 	}
+	if isNew && user.Restricted != nil {
+		previous.Adopted = adoptUser(ctx, a.Name, current)
+	}
+	state.Adopted = previous.Adopted
 	state.Applied = a.grant().within(user.Owned(previous.Applied.user(), current))
 	if err := user.CheckSubnets(ctx, current); err != nil {
 		return state, err
@@ -507,6 +559,7 @@ func (u User) apply(ctx context.Context, a UserArgs, previous UserState, isNew b
 		return state, err
 	}
 	begun, state.Login = true, (*UserLogin)(plan.Login)
+	state.OwnedMechanisms = plan.Passwords
 	u.redact(ctx, a, state.Login)
 	return state, user.Apply(ctx, plan)
 }
@@ -514,7 +567,7 @@ func (u User) apply(ctx context.Context, a UserArgs, previous UserState, isNew b
 // Delete removes the user's ACLs, passwords and quotas.
 func (u User) Delete(ctx context.Context, req infer.DeleteRequest[UserState]) (infer.DeleteResponse, error) {
 	u.redact(ctx, req.State.UserArgs, req.State.Login)
-	user, err := u.connected(ctx, req.State.UserArgs)
+	user, err := u.connectedForRemoval(ctx, req.State)
 	if err == nil {
 		err = user.Remove(ctx, req.State.stored())
 	}

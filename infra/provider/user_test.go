@@ -16,6 +16,7 @@ import (
 	"github.com/pulumi/pulumi-go-provider/infer"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
+	"weir/infra/provider/internal/adapter"
 	"weir/infra/provider/internal/lifecycle"
 	"weir/provision/fleet"
 	"weir/provision/kafka"
@@ -115,7 +116,7 @@ func TestUser_Lifecycle_WithJVM(t *testing.T) {
 	}
 
 	checked, err := (User{&Env{Options: Options{Rotate: map[string]string{"shop": "2999-01-01T00:00:00Z"}}}}).Check(t.Context(), infer.CheckRequest{NewInputs: property.NewMap(object{
-		"name": text("shop"), "brokers": list(),
+		"name": text("shop"), "brokers": property.New(property.Computed),
 	})})
 	u.must(err)
 	u.args.Rotated = checked.Inputs.Rotated
@@ -224,7 +225,7 @@ func TestUserCheck_RejectsMissingInputs(t *testing.T) {
 		inputs object
 		want   []string
 	}{
-		"no broker":              {object{"name": text("shop"), "brokers": list()}, []string{"brokers"}},
+		"no broker":              {object{"name": text("shop"), "password": text("a long password")}, nil},
 		"a password, no port":    {object{"name": text("shop"), "brokers": property.New(property.Computed), "password": text("a long password")}, []string{"passwordPort"}},
 		"no authority":           {object{"name": text("shop"), "brokers": property.New(property.Computed), "password": text("a long password"), "passwordPort": property.New(9096.0)}, []string{"authority"}},
 		"unknown during preview": {object{"name": text("shop"), "brokers": property.New(property.Computed), "password": text("a long password"), "passwordPort": property.New(property.Computed), "authority": property.New(property.Computed)}, nil},
@@ -246,12 +247,41 @@ func TestUserCheck_RejectsMissingInputs(t *testing.T) {
 
 func TestUserCheck_DeniesReservedTopicsToWildcards(t *testing.T) {
 	checked, err := (User{&Env{}}).Check(t.Context(), infer.CheckRequest{NewInputs: property.NewMap(object{
-		"name": text("ingest"), "brokers": list(),
+		"name": text("ingest"), "brokers": property.New(property.Computed),
 		"rights": list(property.New(property.NewMap(object{"resource": text("topic"), "name": text("*"), "operation": text("Write")}))),
 	})})
 	want := access.WithDenials("ingest", access.Permissions{Write: []string{"*"}}.ACLs())
 	if got := checked.Inputs.grant().user().ACLs; err != nil || len(got) < 2 || !slices.Equal(got, want) {
 		t.Errorf("got %v, %v; want %v", got, err, want)
+	}
+}
+
+func TestUserCheck_ExpandsShortForms(t *testing.T) {
+	s := serve(t)
+	deny := list(property.New(object{"deny": list(text("Read")), "topics": list(text("a"))}))
+	for want, inputs := range map[string]object{
+		"[Read on group g* deny Read on topic a Write on topic a] []": {
+			"write": list(text("a"), text("a")), "groups": list(text("g*")), "acls": deny,
+		},
+		"unknown":               {"write": list(text("a"), property.New(property.Computed))},
+		"{write[0] invalid":     {"write": list(text("a b"))},
+		"{quotas.rate unknown":  {"quotas": property.New(object{"rate": property.New(1.0)})},
+		"{name invalid":         {"name": text("*")},
+		"must be passwordless":  {"name": text("CN=broker")},
+		"{passwordless cannot ": {"password": text("p"), "passwordless": property.New(true)},
+	} {
+		given := property.NewMap(inputs)
+		if given.Get("name").IsNull() {
+			given = given.Set("name", text("shop"))
+		}
+		res, err := s.Check(p.CheckRequest{Urn: urn("User"), Inputs: given})
+		got := "unknown"
+		if !res.Inputs.Get("rights").HasComputed() {
+			got = fmt.Sprint(adapter.Decode[UserArgs](res.Inputs).grant().user().ACLs, res.Failures)
+		}
+		if err != nil || !strings.Contains(got, want) {
+			t.Errorf("%v: got %s and error %v, want %s", inputs, got, err, want)
+		}
 	}
 }
 
@@ -261,7 +291,7 @@ func TestUserCheck_NormalizesACLHosts(t *testing.T) {
 		{"4.4.0", "fd00:63::1", "fd00:63:0:0:0:0:0:1"}, {"4.4.0", "10.0.0.5/24", "10.0.0.0/24"}, {"3.9.2", "10.0.0.0/24", ""}, {"4.4.0", "shop.example", ""},
 	} {
 		checked, err := (User{&Env{}}).Check(t.Context(), infer.CheckRequest{NewInputs: property.NewMap(object{
-			"name": text("shop"), "kafkaVersion": text(c.version), "brokers": list(),
+			"name": text("shop"), "kafkaVersion": text(c.version), "brokers": property.New(property.Computed),
 			"rights": list(property.New(property.NewMap(object{"resource": text("topic"), "name": text("orders"), "operation": text("Read"), "host": text(c.host)}))),
 		})})
 		if err != nil {

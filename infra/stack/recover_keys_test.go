@@ -39,7 +39,7 @@ const rareKeys = `config:
 
 func TestUnrecoverableKeys(t *testing.T) {
 	const want = "java.install, os.skipChecks, include, topicRules, requireConfirmation, verify, hideInventory, " +
-		"topic.needsAllReplicas, user.unmonitored, every deleteData, " +
+		"topic.needsAllReplicas, externalUsers, user.unmonitored, every deleteData, " +
 		"and under kafka: receipt, balance, balanceTraffic, raiseLevels, maxConcurrentRestarts, rebuildThrottle, " +
 		"minHealthySeconds, beforeRestart, afterRestart, hookTimeoutSeconds, tls.authority and tls.sign"
 	if got := stack.UnrecoverableKeys(); got != want {

@@ -60,6 +60,8 @@ type clusterArgs struct {
 	Containers *ClusterContainers `pulumi:"containers"`
 	// Sets the per-broker quotas of every declared user, with the same names as a user's `quotas`, which override them. They do not apply to weir's own clients. It requires `kafka.security`.
 	DefaultQuotas map[string]float64 `pulumi:"defaultQuotas"`
+	// Lists the users that applications manage in their own stacks. A trailing `*` matches by prefix. `ops drift` and `ops verify` do not report them as undeclared. It does not limit what an application can grant.
+	ExternalUsers []string `pulumi:"externalUsers"`
 	// Installs a Hadoop file system on the same machines. Use `{}` for a NameNode on the first machine and a DataNode on every machine.
 	Hdfs *ClusterHDFS `pulumi:"hdfs"`
 	// Lists files that declare more topics, users and connectors, by their paths in the project directory. The limits are 200 files and 4 MiB in total. See [Team files](docs/team-files.md).
@@ -108,6 +110,8 @@ type ClusterArgs struct {
 	Containers ClusterContainersPtrInput
 	// Sets the per-broker quotas of every declared user, with the same names as a user's `quotas`, which override them. They do not apply to weir's own clients. It requires `kafka.security`.
 	DefaultQuotas pulumi.Float64MapInput
+	// Lists the users that applications manage in their own stacks. A trailing `*` matches by prefix. `ops drift` and `ops verify` do not report them as undeclared. It does not limit what an application can grant.
+	ExternalUsers pulumi.StringArrayInput
 	// Installs a Hadoop file system on the same machines. Use `{}` for a NameNode on the first machine and a DataNode on every machine.
 	Hdfs ClusterHDFSPtrInput
 	// Lists files that declare more topics, users and connectors, by their paths in the project directory. The limits are 200 files and 4 MiB in total. See [Team files](docs/team-files.md).

@@ -11,7 +11,7 @@ import (
 	"weir/infra/weir/internal"
 )
 
-// The configuration holds the credentials of a Kafka client, with which the provider manages each Topic that lists no brokers. No other resource needs them.
+// The configuration holds the credentials of a Kafka client, with which the provider manages each Topic and User that lists no brokers, and looks up topics. No other resource needs them.
 type Provider struct {
 	pulumi.ProviderResourceState
 }

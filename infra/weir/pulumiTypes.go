@@ -11696,6 +11696,78 @@ func (o SparkNodeArrayOutput) Index(i pulumi.IntInput) SparkNodeOutput {
 	}).(SparkNodeOutput)
 }
 
+type TopicDescription struct {
+	// The topic-level config overrides. They do not include the brokers' defaults.
+	Config map[string]string `pulumi:"config"`
+	// Whether config is empty because the provider's user does not have DescribeConfigs on the topic.
+	ConfigHidden bool `pulumi:"configHidden"`
+	// The name of the topic.
+	Name string `pulumi:"name"`
+	// The number of partitions.
+	Partitions int `pulumi:"partitions"`
+	// The lowest number of replicas of a partition.
+	ReplicationFactor int `pulumi:"replicationFactor"`
+}
+
+type TopicDescriptionOutput struct{ *pulumi.OutputState }
+
+func (TopicDescriptionOutput) ElementType() reflect.Type {
+	return reflect.TypeOf((*TopicDescription)(nil)).Elem()
+}
+
+func (o TopicDescriptionOutput) ToTopicDescriptionOutput() TopicDescriptionOutput {
+	return o
+}
+
+func (o TopicDescriptionOutput) ToTopicDescriptionOutputWithContext(ctx context.Context) TopicDescriptionOutput {
+	return o
+}
+
+// The topic-level config overrides. They do not include the brokers' defaults.
+func (o TopicDescriptionOutput) Config() pulumi.StringMapOutput {
+	return o.ApplyT(func(v TopicDescription) map[string]string { return v.Config }).(pulumi.StringMapOutput)
+}
+
+// Whether config is empty because the provider's user does not have DescribeConfigs on the topic.
+func (o TopicDescriptionOutput) ConfigHidden() pulumi.BoolOutput {
+	return o.ApplyT(func(v TopicDescription) bool { return v.ConfigHidden }).(pulumi.BoolOutput)
+}
+
+// The name of the topic.
+func (o TopicDescriptionOutput) Name() pulumi.StringOutput {
+	return o.ApplyT(func(v TopicDescription) string { return v.Name }).(pulumi.StringOutput)
+}
+
+// The number of partitions.
+func (o TopicDescriptionOutput) Partitions() pulumi.IntOutput {
+	return o.ApplyT(func(v TopicDescription) int { return v.Partitions }).(pulumi.IntOutput)
+}
+
+// The lowest number of replicas of a partition.
+func (o TopicDescriptionOutput) ReplicationFactor() pulumi.IntOutput {
+	return o.ApplyT(func(v TopicDescription) int { return v.ReplicationFactor }).(pulumi.IntOutput)
+}
+
+type TopicDescriptionArrayOutput struct{ *pulumi.OutputState }
+
+func (TopicDescriptionArrayOutput) ElementType() reflect.Type {
+	return reflect.TypeOf((*[]TopicDescription)(nil)).Elem()
+}
+
+func (o TopicDescriptionArrayOutput) ToTopicDescriptionArrayOutput() TopicDescriptionArrayOutput {
+	return o
+}
+
+func (o TopicDescriptionArrayOutput) ToTopicDescriptionArrayOutputWithContext(ctx context.Context) TopicDescriptionArrayOutput {
+	return o
+}
+
+func (o TopicDescriptionArrayOutput) Index(i pulumi.IntInput) TopicDescriptionOutput {
+	return pulumi.All(o, i).ApplyT(func(vs []interface{}) TopicDescription {
+		return vs[0].([]TopicDescription)[vs[1].(int)]
+	}).(TopicDescriptionOutput)
+}
+
 type TopicShape struct {
 	// The topic-level config overrides.
 	Config map[string]string `pulumi:"config"`
@@ -11973,6 +12045,157 @@ func (o UserLoginMapOutput) MapIndex(k pulumi.StringInput) UserLoginOutput {
 	return pulumi.All(o, k).ApplyT(func(vs []interface{}) UserLogin {
 		return vs[0].(map[string]UserLogin)[vs[1].(string)]
 	}).(UserLoginOutput)
+}
+
+type UserRule struct {
+	// The Kafka operations to allow, such as Read, Write, Create or Describe.
+	Allow []string `pulumi:"allow"`
+	// Whether the rule applies to the cluster resource.
+	Cluster *bool `pulumi:"cluster"`
+	// The operations to deny. They override any rule that allows them.
+	Deny []string `pulumi:"deny"`
+	// The consumer groups that the rule applies to.
+	Groups []string `pulumi:"groups"`
+	// The client IP addresses that the rule applies to. Kafka 4.4 and later also accept subnets. Defaults to all hosts.
+	Hosts []string `pulumi:"hosts"`
+	// The topics that the rule applies to.
+	Topics []string `pulumi:"topics"`
+	// The transactional IDs that the rule applies to.
+	TransactionalIds []string `pulumi:"transactionalIds"`
+}
+
+// UserRuleInput is an input type that accepts UserRuleArgs and UserRuleOutput values.
+// You can construct a concrete instance of `UserRuleInput` via:
+//
+//	UserRuleArgs{...}
+type UserRuleInput interface {
+	pulumi.Input
+
+	ToUserRuleOutput() UserRuleOutput
+	ToUserRuleOutputWithContext(context.Context) UserRuleOutput
+}
+
+type UserRuleArgs struct {
+	// The Kafka operations to allow, such as Read, Write, Create or Describe.
+	Allow pulumi.StringArrayInput `pulumi:"allow"`
+	// Whether the rule applies to the cluster resource.
+	Cluster pulumi.BoolPtrInput `pulumi:"cluster"`
+	// The operations to deny. They override any rule that allows them.
+	Deny pulumi.StringArrayInput `pulumi:"deny"`
+	// The consumer groups that the rule applies to.
+	Groups pulumi.StringArrayInput `pulumi:"groups"`
+	// The client IP addresses that the rule applies to. Kafka 4.4 and later also accept subnets. Defaults to all hosts.
+	Hosts pulumi.StringArrayInput `pulumi:"hosts"`
+	// The topics that the rule applies to.
+	Topics pulumi.StringArrayInput `pulumi:"topics"`
+	// The transactional IDs that the rule applies to.
+	TransactionalIds pulumi.StringArrayInput `pulumi:"transactionalIds"`
+}
+
+func (UserRuleArgs) ElementType() reflect.Type {
+	return reflect.TypeOf((*UserRule)(nil)).Elem()
+}
+
+func (i UserRuleArgs) ToUserRuleOutput() UserRuleOutput {
+	return i.ToUserRuleOutputWithContext(context.Background())
+}
+
+func (i UserRuleArgs) ToUserRuleOutputWithContext(ctx context.Context) UserRuleOutput {
+	return pulumi.ToOutputWithContext(ctx, i).(UserRuleOutput)
+}
+
+// UserRuleArrayInput is an input type that accepts UserRuleArray and UserRuleArrayOutput values.
+// You can construct a concrete instance of `UserRuleArrayInput` via:
+//
+//	UserRuleArray{ UserRuleArgs{...} }
+type UserRuleArrayInput interface {
+	pulumi.Input
+
+	ToUserRuleArrayOutput() UserRuleArrayOutput
+	ToUserRuleArrayOutputWithContext(context.Context) UserRuleArrayOutput
+}
+
+type UserRuleArray []UserRuleInput
+
+func (UserRuleArray) ElementType() reflect.Type {
+	return reflect.TypeOf((*[]UserRule)(nil)).Elem()
+}
+
+func (i UserRuleArray) ToUserRuleArrayOutput() UserRuleArrayOutput {
+	return i.ToUserRuleArrayOutputWithContext(context.Background())
+}
+
+func (i UserRuleArray) ToUserRuleArrayOutputWithContext(ctx context.Context) UserRuleArrayOutput {
+	return pulumi.ToOutputWithContext(ctx, i).(UserRuleArrayOutput)
+}
+
+type UserRuleOutput struct{ *pulumi.OutputState }
+
+func (UserRuleOutput) ElementType() reflect.Type {
+	return reflect.TypeOf((*UserRule)(nil)).Elem()
+}
+
+func (o UserRuleOutput) ToUserRuleOutput() UserRuleOutput {
+	return o
+}
+
+func (o UserRuleOutput) ToUserRuleOutputWithContext(ctx context.Context) UserRuleOutput {
+	return o
+}
+
+// The Kafka operations to allow, such as Read, Write, Create or Describe.
+func (o UserRuleOutput) Allow() pulumi.StringArrayOutput {
+	return o.ApplyT(func(v UserRule) []string { return v.Allow }).(pulumi.StringArrayOutput)
+}
+
+// Whether the rule applies to the cluster resource.
+func (o UserRuleOutput) Cluster() pulumi.BoolPtrOutput {
+	return o.ApplyT(func(v UserRule) *bool { return v.Cluster }).(pulumi.BoolPtrOutput)
+}
+
+// The operations to deny. They override any rule that allows them.
+func (o UserRuleOutput) Deny() pulumi.StringArrayOutput {
+	return o.ApplyT(func(v UserRule) []string { return v.Deny }).(pulumi.StringArrayOutput)
+}
+
+// The consumer groups that the rule applies to.
+func (o UserRuleOutput) Groups() pulumi.StringArrayOutput {
+	return o.ApplyT(func(v UserRule) []string { return v.Groups }).(pulumi.StringArrayOutput)
+}
+
+// The client IP addresses that the rule applies to. Kafka 4.4 and later also accept subnets. Defaults to all hosts.
+func (o UserRuleOutput) Hosts() pulumi.StringArrayOutput {
+	return o.ApplyT(func(v UserRule) []string { return v.Hosts }).(pulumi.StringArrayOutput)
+}
+
+// The topics that the rule applies to.
+func (o UserRuleOutput) Topics() pulumi.StringArrayOutput {
+	return o.ApplyT(func(v UserRule) []string { return v.Topics }).(pulumi.StringArrayOutput)
+}
+
+// The transactional IDs that the rule applies to.
+func (o UserRuleOutput) TransactionalIds() pulumi.StringArrayOutput {
+	return o.ApplyT(func(v UserRule) []string { return v.TransactionalIds }).(pulumi.StringArrayOutput)
+}
+
+type UserRuleArrayOutput struct{ *pulumi.OutputState }
+
+func (UserRuleArrayOutput) ElementType() reflect.Type {
+	return reflect.TypeOf((*[]UserRule)(nil)).Elem()
+}
+
+func (o UserRuleArrayOutput) ToUserRuleArrayOutput() UserRuleArrayOutput {
+	return o
+}
+
+func (o UserRuleArrayOutput) ToUserRuleArrayOutputWithContext(ctx context.Context) UserRuleArrayOutput {
+	return o
+}
+
+func (o UserRuleArrayOutput) Index(i pulumi.IntInput) UserRuleOutput {
+	return pulumi.All(o, i).ApplyT(func(vs []interface{}) UserRule {
+		return vs[0].([]UserRule)[vs[1].(int)]
+	}).(UserRuleOutput)
 }
 
 type WatchedMachine struct {
@@ -12379,6 +12602,8 @@ func init() {
 	pulumi.RegisterInputType(reflect.TypeOf((*ShownFileMapInput)(nil)).Elem(), ShownFileMap{})
 	pulumi.RegisterInputType(reflect.TypeOf((*SparkNodeInput)(nil)).Elem(), SparkNodeArgs{})
 	pulumi.RegisterInputType(reflect.TypeOf((*SparkNodeArrayInput)(nil)).Elem(), SparkNodeArray{})
+	pulumi.RegisterInputType(reflect.TypeOf((*UserRuleInput)(nil)).Elem(), UserRuleArgs{})
+	pulumi.RegisterInputType(reflect.TypeOf((*UserRuleArrayInput)(nil)).Elem(), UserRuleArray{})
 	pulumi.RegisterInputType(reflect.TypeOf((*WatchedMachineInput)(nil)).Elem(), WatchedMachineArgs{})
 	pulumi.RegisterInputType(reflect.TypeOf((*WatchedMachineArrayInput)(nil)).Elem(), WatchedMachineArray{})
 	pulumi.RegisterInputType(reflect.TypeOf((*ZooKeeperMemberInput)(nil)).Elem(), ZooKeeperMemberArgs{})
@@ -12506,6 +12731,8 @@ func init() {
 	pulumi.RegisterOutputType(ShownFileMapOutput{})
 	pulumi.RegisterOutputType(SparkNodeOutput{})
 	pulumi.RegisterOutputType(SparkNodeArrayOutput{})
+	pulumi.RegisterOutputType(TopicDescriptionOutput{})
+	pulumi.RegisterOutputType(TopicDescriptionArrayOutput{})
 	pulumi.RegisterOutputType(TopicShapeOutput{})
 	pulumi.RegisterOutputType(TopicShapePtrOutput{})
 	pulumi.RegisterOutputType(UserGrantOutput{})
@@ -12513,6 +12740,8 @@ func init() {
 	pulumi.RegisterOutputType(UserLoginOutput{})
 	pulumi.RegisterOutputType(UserLoginPtrOutput{})
 	pulumi.RegisterOutputType(UserLoginMapOutput{})
+	pulumi.RegisterOutputType(UserRuleOutput{})
+	pulumi.RegisterOutputType(UserRuleArrayOutput{})
 	pulumi.RegisterOutputType(WatchedMachineOutput{})
 	pulumi.RegisterOutputType(WatchedMachineArrayOutput{})
 	pulumi.RegisterOutputType(ZooKeeperMemberOutput{})

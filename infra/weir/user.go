@@ -12,48 +12,74 @@ import (
 	"weir/infra/weir/internal"
 )
 
-// User is a user of a secured cluster, with its password and ACLs. Manually added ACLs are kept until the user is removed. Prefer a Cluster, which creates this resource.
+// User is a user of a secured cluster, with its password, ACLs and quotas. Without brokers, it uses the provider's credentials, and changes only what it has created or imported. With brokers, manually added ACLs are kept until the user is removed.
+//
+// ## Import
+//
+// The ID is the user's name. The provider must have a client's credentials.
+//
+// ```sh
+// pulumi import weir:index:User checkout shop-checkout
+// ```
 type User struct {
 	pulumi.CustomResourceState
 
+	// Additional rules for permissions that the other lists do not cover.
+	Acls UserRuleArrayOutput `pulumi:"acls"`
+	// Whether the provider's credentials found the user instead of creating or importing it. If so, they add no deny ACLs or quotas.
+	Adopted pulumi.BoolPtrOutput `pulumi:"adopted"`
 	// The ACLs and quotas that were last applied. They are stored separately because a refresh removes from the inputs any that are missing in the cluster.
 	Applied UserGrantPtrOutput `pulumi:"applied"`
 	// The PEM-encoded CA certificate that clients use to verify the brokers.
 	Authority pulumi.StringPtrOutput `pulumi:"authority"`
 	// The arguments from before an unfinished change, which some machines may still reflect.
 	Before pulumi.MapArrayOutput `pulumi:"before"`
-	// All of the cluster's brokers.
+	// All of the cluster's brokers, with root access to their machines. If omitted, the provider's client credentials are used.
 	Brokers BrokerRefArrayOutput `pulumi:"brokers"`
+	// The ID of the user's cluster, if the provider's credentials manage it. The user is never changed or deleted in another cluster.
+	ClusterId pulumi.StringPtrOutput `pulumi:"clusterId"`
 	// The differences from the last applied state that a refresh found, keyed by machine name.
 	Drift DifferenceArrayMapOutput `pulumi:"drift"`
-	// The Kafka version. Defaults to 3.9.2.
+	// The consumer groups that the user may join.
+	Groups pulumi.StringArrayOutput `pulumi:"groups"`
+	// The Kafka version of the listed brokers. Defaults to 3.9.2.
 	KafkaVersion pulumi.StringPtrOutput `pulumi:"kafkaVersion"`
-	// The user's current password. It is absent for users that authenticate with a certificate.
+	// The user's current password. It is absent for a passwordless user, and for an imported one until its password is declared.
 	Login UserLoginPtrOutput `pulumi:"login"`
 	// The machines that were removed while unreachable. Their services could disrupt the cluster, so the next update that can reach them uninstalls the component.
 	Lost LostMachineArrayOutput `pulumi:"lost"`
 	// The username, which also appears in the certificate subject CN=NAME,OU=users. For an OAuth user, it is oauth:SUBJECT. Changing it creates a new user and removes all ACLs and passwords of the old one.
 	Name pulumi.StringOutput `pulumi:"name"`
-	// The password. If unset, one is generated. After a change, the old password stays valid until it is revoked with ops user password --revoke-old.
+	// The SASL mechanisms whose passwords the provider's credentials have set or imported.
+	OwnedMechanisms pulumi.StringArrayOutput `pulumi:"ownedMechanisms"`
+	// The password. If unset, one is generated. After a change, the old password stays valid until it is revoked with revokeOldPassword or, if brokers are listed, with ops user password --revoke-old.
 	Password pulumi.StringPtrOutput `pulumi:"password"`
-	// The brokers' port for password authentication. If unset, the user has no password and authenticates with a certificate.
+	// The brokers' port for password authentication. If brokers are listed and it is unset, the user has no password. Without brokers, it is needed only to test passwords that the provider's listener does not accept.
 	PasswordPort pulumi.IntPtrOutput `pulumi:"passwordPort"`
-	// Whether to revoke all passwords of the user, including those that weir did not create. It excludes passwordPort.
+	// Whether the user authenticates in another way, such as with a certificate. If brokers are listed, this also revokes the passwords that weir did not create. It excludes password and passwordPort.
 	Passwordless pulumi.BoolPtrOutput `pulumi:"passwordless"`
 	// The user's quotas, keyed by their Kafka names, such as producer_byte_rate.
 	Quotas pulumi.Float64MapOutput `pulumi:"quotas"`
+	// The topics that the user may consume from.
+	Read pulumi.StringArrayOutput `pulumi:"read"`
 	// Computed: normally empty. If a refresh finds that the cluster rejects the password, or that a passwordless user has one, it stores the reason here.
 	Refused pulumi.StringPtrOutput `pulumi:"refused"`
-	// The ACLs that allow or deny operations to the user. weir adds deny ACLs for its own topics, groups and transactional IDs if a wildcard or prefix covers them.
+	// Whether to revoke the previous password. While it is set, a new password replaces the current one immediately, and keeps its mechanism. It excludes brokers.
+	RevokeOldPassword pulumi.BoolPtrOutput `pulumi:"revokeOldPassword"`
+	// Single ACLs of the user. weir adds those of the other lists, and deny ACLs for its own topics, groups and transactional IDs if a wildcard or prefix covers them.
 	Rights RightArrayOutput `pulumi:"rights"`
 	// Computed: the time at which a password rotation was last requested through ops.
 	Rotated pulumi.StringPtrOutput `pulumi:"rotated"`
+	// The application.id of each Kafka Streams application that the user runs.
+	Streams pulumi.StringArrayOutput `pulumi:"streams"`
 	// The reason that the last change did not finish. The next update resumes it.
 	Unfinished pulumi.StringPtrOutput `pulumi:"unfinished"`
 	// Computed: normally empty. If a refresh cannot reach any broker, it stores the reason here.
 	Unreachable pulumi.StringPtrOutput `pulumi:"unreachable"`
 	// The machines that missed the last change, each with the reason. The next update that can reach them applies it.
 	Waiting pulumi.StringMapOutput `pulumi:"waiting"`
+	// The topics that the user may produce to. In this and the other lists, a trailing * matches by prefix.
+	Write pulumi.StringArrayOutput `pulumi:"write"`
 }
 
 // NewUser registers a new resource with the given unique name, arguments, and options.
@@ -63,9 +89,6 @@ func NewUser(ctx *pulumi.Context,
 		return nil, errors.New("missing one or more required arguments")
 	}
 
-	if args.Brokers == nil {
-		return nil, errors.New("invalid value for required argument 'Brokers'")
-	}
 	if args.Name == nil {
 		return nil, errors.New("invalid value for required argument 'Name'")
 	}
@@ -119,58 +142,82 @@ func UserExists(ctx *pulumi.Context,
 }
 
 type userArgs struct {
+	// Additional rules for permissions that the other lists do not cover.
+	Acls []UserRule `pulumi:"acls"`
 	// The PEM-encoded CA certificate that clients use to verify the brokers.
 	Authority *string `pulumi:"authority"`
-	// All of the cluster's brokers.
+	// All of the cluster's brokers, with root access to their machines. If omitted, the provider's client credentials are used.
 	Brokers []BrokerRef `pulumi:"brokers"`
-	// The Kafka version. Defaults to 3.9.2.
+	// The consumer groups that the user may join.
+	Groups []string `pulumi:"groups"`
+	// The Kafka version of the listed brokers. Defaults to 3.9.2.
 	KafkaVersion *string `pulumi:"kafkaVersion"`
 	// The username, which also appears in the certificate subject CN=NAME,OU=users. For an OAuth user, it is oauth:SUBJECT. Changing it creates a new user and removes all ACLs and passwords of the old one.
 	Name string `pulumi:"name"`
-	// The password. If unset, one is generated. After a change, the old password stays valid until it is revoked with ops user password --revoke-old.
+	// The password. If unset, one is generated. After a change, the old password stays valid until it is revoked with revokeOldPassword or, if brokers are listed, with ops user password --revoke-old.
 	Password *string `pulumi:"password"`
-	// The brokers' port for password authentication. If unset, the user has no password and authenticates with a certificate.
+	// The brokers' port for password authentication. If brokers are listed and it is unset, the user has no password. Without brokers, it is needed only to test passwords that the provider's listener does not accept.
 	PasswordPort *int `pulumi:"passwordPort"`
-	// Whether to revoke all passwords of the user, including those that weir did not create. It excludes passwordPort.
+	// Whether the user authenticates in another way, such as with a certificate. If brokers are listed, this also revokes the passwords that weir did not create. It excludes password and passwordPort.
 	Passwordless *bool `pulumi:"passwordless"`
 	// The user's quotas, keyed by their Kafka names, such as producer_byte_rate.
 	Quotas map[string]float64 `pulumi:"quotas"`
+	// The topics that the user may consume from.
+	Read []string `pulumi:"read"`
 	// Computed: normally empty. If a refresh finds that the cluster rejects the password, or that a passwordless user has one, it stores the reason here.
 	Refused *string `pulumi:"refused"`
-	// The ACLs that allow or deny operations to the user. weir adds deny ACLs for its own topics, groups and transactional IDs if a wildcard or prefix covers them.
+	// Whether to revoke the previous password. While it is set, a new password replaces the current one immediately, and keeps its mechanism. It excludes brokers.
+	RevokeOldPassword *bool `pulumi:"revokeOldPassword"`
+	// Single ACLs of the user. weir adds those of the other lists, and deny ACLs for its own topics, groups and transactional IDs if a wildcard or prefix covers them.
 	Rights []Right `pulumi:"rights"`
 	// Computed: the time at which a password rotation was last requested through ops.
 	Rotated *string `pulumi:"rotated"`
+	// The application.id of each Kafka Streams application that the user runs.
+	Streams []string `pulumi:"streams"`
 	// Computed: normally empty. If a refresh cannot reach any broker, it stores the reason here.
 	Unreachable *string `pulumi:"unreachable"`
+	// The topics that the user may produce to. In this and the other lists, a trailing * matches by prefix.
+	Write []string `pulumi:"write"`
 }
 
 // The set of arguments for constructing a User resource.
 type UserArgs struct {
+	// Additional rules for permissions that the other lists do not cover.
+	Acls UserRuleArrayInput
 	// The PEM-encoded CA certificate that clients use to verify the brokers.
 	Authority pulumi.StringPtrInput
-	// All of the cluster's brokers.
+	// All of the cluster's brokers, with root access to their machines. If omitted, the provider's client credentials are used.
 	Brokers BrokerRefArrayInput
-	// The Kafka version. Defaults to 3.9.2.
+	// The consumer groups that the user may join.
+	Groups pulumi.StringArrayInput
+	// The Kafka version of the listed brokers. Defaults to 3.9.2.
 	KafkaVersion pulumi.StringPtrInput
 	// The username, which also appears in the certificate subject CN=NAME,OU=users. For an OAuth user, it is oauth:SUBJECT. Changing it creates a new user and removes all ACLs and passwords of the old one.
 	Name pulumi.StringInput
-	// The password. If unset, one is generated. After a change, the old password stays valid until it is revoked with ops user password --revoke-old.
+	// The password. If unset, one is generated. After a change, the old password stays valid until it is revoked with revokeOldPassword or, if brokers are listed, with ops user password --revoke-old.
 	Password pulumi.StringPtrInput
-	// The brokers' port for password authentication. If unset, the user has no password and authenticates with a certificate.
+	// The brokers' port for password authentication. If brokers are listed and it is unset, the user has no password. Without brokers, it is needed only to test passwords that the provider's listener does not accept.
 	PasswordPort pulumi.IntPtrInput
-	// Whether to revoke all passwords of the user, including those that weir did not create. It excludes passwordPort.
+	// Whether the user authenticates in another way, such as with a certificate. If brokers are listed, this also revokes the passwords that weir did not create. It excludes password and passwordPort.
 	Passwordless pulumi.BoolPtrInput
 	// The user's quotas, keyed by their Kafka names, such as producer_byte_rate.
 	Quotas pulumi.Float64MapInput
+	// The topics that the user may consume from.
+	Read pulumi.StringArrayInput
 	// Computed: normally empty. If a refresh finds that the cluster rejects the password, or that a passwordless user has one, it stores the reason here.
 	Refused pulumi.StringPtrInput
-	// The ACLs that allow or deny operations to the user. weir adds deny ACLs for its own topics, groups and transactional IDs if a wildcard or prefix covers them.
+	// Whether to revoke the previous password. While it is set, a new password replaces the current one immediately, and keeps its mechanism. It excludes brokers.
+	RevokeOldPassword pulumi.BoolPtrInput
+	// Single ACLs of the user. weir adds those of the other lists, and deny ACLs for its own topics, groups and transactional IDs if a wildcard or prefix covers them.
 	Rights RightArrayInput
 	// Computed: the time at which a password rotation was last requested through ops.
 	Rotated pulumi.StringPtrInput
+	// The application.id of each Kafka Streams application that the user runs.
+	Streams pulumi.StringArrayInput
 	// Computed: normally empty. If a refresh cannot reach any broker, it stores the reason here.
 	Unreachable pulumi.StringPtrInput
+	// The topics that the user may produce to. In this and the other lists, a trailing * matches by prefix.
+	Write pulumi.StringArrayInput
 }
 
 func (UserArgs) ElementType() reflect.Type {
@@ -210,6 +257,16 @@ func (o UserOutput) ToUserOutputWithContext(ctx context.Context) UserOutput {
 	return o
 }
 
+// Additional rules for permissions that the other lists do not cover.
+func (o UserOutput) Acls() UserRuleArrayOutput {
+	return o.ApplyT(func(v *User) UserRuleArrayOutput { return v.Acls }).(UserRuleArrayOutput)
+}
+
+// Whether the provider's credentials found the user instead of creating or importing it. If so, they add no deny ACLs or quotas.
+func (o UserOutput) Adopted() pulumi.BoolPtrOutput {
+	return o.ApplyT(func(v *User) pulumi.BoolPtrOutput { return v.Adopted }).(pulumi.BoolPtrOutput)
+}
+
 // The ACLs and quotas that were last applied. They are stored separately because a refresh removes from the inputs any that are missing in the cluster.
 func (o UserOutput) Applied() UserGrantPtrOutput {
 	return o.ApplyT(func(v *User) UserGrantPtrOutput { return v.Applied }).(UserGrantPtrOutput)
@@ -225,9 +282,14 @@ func (o UserOutput) Before() pulumi.MapArrayOutput {
 	return o.ApplyT(func(v *User) pulumi.MapArrayOutput { return v.Before }).(pulumi.MapArrayOutput)
 }
 
-// All of the cluster's brokers.
+// All of the cluster's brokers, with root access to their machines. If omitted, the provider's client credentials are used.
 func (o UserOutput) Brokers() BrokerRefArrayOutput {
 	return o.ApplyT(func(v *User) BrokerRefArrayOutput { return v.Brokers }).(BrokerRefArrayOutput)
+}
+
+// The ID of the user's cluster, if the provider's credentials manage it. The user is never changed or deleted in another cluster.
+func (o UserOutput) ClusterId() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v *User) pulumi.StringPtrOutput { return v.ClusterId }).(pulumi.StringPtrOutput)
 }
 
 // The differences from the last applied state that a refresh found, keyed by machine name.
@@ -235,12 +297,17 @@ func (o UserOutput) Drift() DifferenceArrayMapOutput {
 	return o.ApplyT(func(v *User) DifferenceArrayMapOutput { return v.Drift }).(DifferenceArrayMapOutput)
 }
 
-// The Kafka version. Defaults to 3.9.2.
+// The consumer groups that the user may join.
+func (o UserOutput) Groups() pulumi.StringArrayOutput {
+	return o.ApplyT(func(v *User) pulumi.StringArrayOutput { return v.Groups }).(pulumi.StringArrayOutput)
+}
+
+// The Kafka version of the listed brokers. Defaults to 3.9.2.
 func (o UserOutput) KafkaVersion() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *User) pulumi.StringPtrOutput { return v.KafkaVersion }).(pulumi.StringPtrOutput)
 }
 
-// The user's current password. It is absent for users that authenticate with a certificate.
+// The user's current password. It is absent for a passwordless user, and for an imported one until its password is declared.
 func (o UserOutput) Login() UserLoginPtrOutput {
 	return o.ApplyT(func(v *User) UserLoginPtrOutput { return v.Login }).(UserLoginPtrOutput)
 }
@@ -255,17 +322,22 @@ func (o UserOutput) Name() pulumi.StringOutput {
 	return o.ApplyT(func(v *User) pulumi.StringOutput { return v.Name }).(pulumi.StringOutput)
 }
 
-// The password. If unset, one is generated. After a change, the old password stays valid until it is revoked with ops user password --revoke-old.
+// The SASL mechanisms whose passwords the provider's credentials have set or imported.
+func (o UserOutput) OwnedMechanisms() pulumi.StringArrayOutput {
+	return o.ApplyT(func(v *User) pulumi.StringArrayOutput { return v.OwnedMechanisms }).(pulumi.StringArrayOutput)
+}
+
+// The password. If unset, one is generated. After a change, the old password stays valid until it is revoked with revokeOldPassword or, if brokers are listed, with ops user password --revoke-old.
 func (o UserOutput) Password() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *User) pulumi.StringPtrOutput { return v.Password }).(pulumi.StringPtrOutput)
 }
 
-// The brokers' port for password authentication. If unset, the user has no password and authenticates with a certificate.
+// The brokers' port for password authentication. If brokers are listed and it is unset, the user has no password. Without brokers, it is needed only to test passwords that the provider's listener does not accept.
 func (o UserOutput) PasswordPort() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v *User) pulumi.IntPtrOutput { return v.PasswordPort }).(pulumi.IntPtrOutput)
 }
 
-// Whether to revoke all passwords of the user, including those that weir did not create. It excludes passwordPort.
+// Whether the user authenticates in another way, such as with a certificate. If brokers are listed, this also revokes the passwords that weir did not create. It excludes password and passwordPort.
 func (o UserOutput) Passwordless() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *User) pulumi.BoolPtrOutput { return v.Passwordless }).(pulumi.BoolPtrOutput)
 }
@@ -275,12 +347,22 @@ func (o UserOutput) Quotas() pulumi.Float64MapOutput {
 	return o.ApplyT(func(v *User) pulumi.Float64MapOutput { return v.Quotas }).(pulumi.Float64MapOutput)
 }
 
+// The topics that the user may consume from.
+func (o UserOutput) Read() pulumi.StringArrayOutput {
+	return o.ApplyT(func(v *User) pulumi.StringArrayOutput { return v.Read }).(pulumi.StringArrayOutput)
+}
+
 // Computed: normally empty. If a refresh finds that the cluster rejects the password, or that a passwordless user has one, it stores the reason here.
 func (o UserOutput) Refused() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *User) pulumi.StringPtrOutput { return v.Refused }).(pulumi.StringPtrOutput)
 }
 
-// The ACLs that allow or deny operations to the user. weir adds deny ACLs for its own topics, groups and transactional IDs if a wildcard or prefix covers them.
+// Whether to revoke the previous password. While it is set, a new password replaces the current one immediately, and keeps its mechanism. It excludes brokers.
+func (o UserOutput) RevokeOldPassword() pulumi.BoolPtrOutput {
+	return o.ApplyT(func(v *User) pulumi.BoolPtrOutput { return v.RevokeOldPassword }).(pulumi.BoolPtrOutput)
+}
+
+// Single ACLs of the user. weir adds those of the other lists, and deny ACLs for its own topics, groups and transactional IDs if a wildcard or prefix covers them.
 func (o UserOutput) Rights() RightArrayOutput {
 	return o.ApplyT(func(v *User) RightArrayOutput { return v.Rights }).(RightArrayOutput)
 }
@@ -288,6 +370,11 @@ func (o UserOutput) Rights() RightArrayOutput {
 // Computed: the time at which a password rotation was last requested through ops.
 func (o UserOutput) Rotated() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *User) pulumi.StringPtrOutput { return v.Rotated }).(pulumi.StringPtrOutput)
+}
+
+// The application.id of each Kafka Streams application that the user runs.
+func (o UserOutput) Streams() pulumi.StringArrayOutput {
+	return o.ApplyT(func(v *User) pulumi.StringArrayOutput { return v.Streams }).(pulumi.StringArrayOutput)
 }
 
 // The reason that the last change did not finish. The next update resumes it.
@@ -303,6 +390,11 @@ func (o UserOutput) Unreachable() pulumi.StringPtrOutput {
 // The machines that missed the last change, each with the reason. The next update that can reach them applies it.
 func (o UserOutput) Waiting() pulumi.StringMapOutput {
 	return o.ApplyT(func(v *User) pulumi.StringMapOutput { return v.Waiting }).(pulumi.StringMapOutput)
+}
+
+// The topics that the user may produce to. In this and the other lists, a trailing * matches by prefix.
+func (o UserOutput) Write() pulumi.StringArrayOutput {
+	return o.ApplyT(func(v *User) pulumi.StringArrayOutput { return v.Write }).(pulumi.StringArrayOutput)
 }
 
 func init() {

@@ -37,6 +37,8 @@ type Cluster struct {
 	Jobs     []Job    `json:"jobs,omitempty"`
 	// Users lists the Kafka users of a secured cluster, including the users of jobs.
 	Users []User `json:"users,omitempty"`
+	// ExternalUsers lists the users that other stacks manage. A trailing * matches by prefix.
+	ExternalUsers []string `json:"externalUsers,omitempty"`
 	// RequireConfirmation is false if an edit may expire records without --yes-delete-data. It defaults to true.
 	RequireConfirmation *bool `json:"requireConfirmation,omitempty"`
 }

@@ -106,7 +106,7 @@ func (s twoStacks) change(t *testing.T) {
 func (s twoStacks) importTopic(t *testing.T) {
 	const importAs = "pulumi import --yes --skip-preview --generate-code=false --protect=false weir:index:"
 	s.platform.must(t, 0, "ops topic create shop.legacy --partitions 2 --config cleanup.policy=compact --yes")
-	for resource, reason := range map[string]string{"Topic a shop.absent": "does not exist", "Topic b weir-verify": "missing permission", "User c shop": "docs/adopt.md"} {
+	for resource, reason := range map[string]string{"Topic a shop.absent": "does not exist", "Topic b weir-verify": "missing permission", "User c shop": "missing permission"} {
 		wantAll(t, s.app.must(t, pulumiFailed, importAs+resource), reason)
 	}
 	const legacy = `weir.Topic("legacy", name="shop.legacy", partitions=2, replication_factor=3, config={"cleanup.policy": "compact"})`

@@ -72,6 +72,9 @@ type Config struct {
 	// DefaultQuotas sets the per-broker quotas of every declared user, with the same names as a user's `quotas`, which
 	// override them. They do not apply to weir's own clients. It requires `kafka.security`.
 	DefaultQuotas map[string]float64 `yaml:"defaultQuotas" json:",omitempty"`
+	// ExternalUsers lists the users that applications manage in their own stacks. A trailing `*` matches by prefix.
+	// `ops drift` and `ops verify` do not report them as undeclared. It does not limit what an application can grant.
+	ExternalUsers []string `yaml:"externalUsers" json:",omitempty"`
 	// Jobs lists the programs that run on the machines.
 	Jobs []Job `yaml:"jobs"`
 	// Include lists files that declare more topics, users and connectors, by their paths in the project directory.

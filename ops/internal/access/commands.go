@@ -130,6 +130,9 @@ func (a commands) deleteACLsCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if len(args) == 0 {
+				all = acl.WithoutExternal(all)
+			}
 			if all = acl.Undeclared(all); len(all) == 0 {
 				_, err := fmt.Fprintln(a.Console.Out, "no undeclared ACLs found")
 				return err

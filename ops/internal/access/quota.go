@@ -45,6 +45,9 @@ ops up.`,
 		}
 		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *opsconn.Session) error {
 			all, err := acl.UndeclaredQuotas(ctx, s, drift.Quotas(resources))
+			if len(args) == 0 {
+				all = slices.DeleteFunc(all, func(l access.Limits) bool { return s.Cluster.IsExternalUser(l.User) })
+			}
 			if err != nil {
 				return err
 			}

@@ -57,7 +57,7 @@ KAFKA_CA_FILE, or KAFKA_CLIENTS_DIR at the same path. GOFLAGS gains -count=1, so
 reuses no result.
 
 With --like or --include, the cluster has the declared topics, users and ACLs. Only files are read,
-or the state of a Cluster resource.
+or the state of a Pulumi program, which can have a Cluster resource or only topics and users.
 If users are declared, KAFKA_FIXTURES_USER and KAFKA_FIXTURES_PASSWORD belong to an additional
 administrator, for preparing test data.
 If the command fails, the denied requests are printed with the lines that would allow them.

@@ -118,6 +118,9 @@ func (a commands) undeclared(ctx context.Context, s *drive.Stack, resources []ev
 func limits(ctx context.Context, s *opsconn.Session, declared map[string]map[string]float64) (all []drift.Difference, err error) {
 	found, err := acl.UndeclaredQuotas(ctx, s, declared)
 	for _, l := range found {
+		if s.Cluster.IsExternalUser(l.User) {
+			continue
+		}
 		for _, name := range slices.Sorted(maps.Keys(l.Quotas)) {
 			all = append(all, drift.Difference{Component: "users", Kind: drift.Quota, Target: l.Entity, Found: access.QuotaText(name, l.Quotas[name]), Expected: drift.Unlimited})
 		}
@@ -127,7 +130,7 @@ func limits(ctx context.Context, s *opsconn.Session, declared map[string]map[str
 
 func granted(ctx context.Context, s *opsconn.Session) (all []drift.Difference, err error) {
 	found, err := acl.List(ctx, s, "")
-	for _, r := range acl.Undeclared(found) {
+	for _, r := range acl.WithoutExternal(acl.Undeclared(found)) {
 		all = append(all, drift.Difference{Component: "users", Kind: drift.ACL, Target: r.User, Found: r.String(), Expected: drift.Undeclared})
 	}
 	if err != nil {
@@ -135,7 +138,7 @@ func granted(ctx context.Context, s *opsconn.Session) (all []drift.Difference, e
 	}
 	users, err := acl.Users(ctx, s)
 	for _, u := range users {
-		if !u.Declared && len(u.Passwords) > 0 {
+		if !u.Declared && len(u.Passwords) > 0 && !s.Cluster.IsExternalUser(u.Name) {
 			all = append(all, drift.Difference{Component: "users", Kind: drift.User, Target: u.Name, Found: "has a password", Expected: drift.Unknown})
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 
 	"weir/provision/problem"
 )
@@ -30,6 +31,22 @@ func ValidateName(name string) error {
 		return fmt.Errorf("the user name %s is reserved; choose another name", name)
 	case strings.HasPrefix(name, jobPrefix):
 		return fmt.Errorf("invalid user name %[1]s: the prefix %[2]s is reserved for jobs", name, jobPrefix)
+	}
+	return nil
+}
+
+// ValidatePrincipal is like [ValidateName] for a cluster that may name its principals in any way. A name with a
+// password must not imitate the subject of a certificate or a token.
+func ValidatePrincipal(name string, hasPassword bool) error {
+	switch {
+	case strings.HasPrefix(name, principal):
+		return fmt.Errorf("invalid user name %q: omit the prefix %s", name, principal)
+	case name == "" || name == "*" || strings.ContainsFunc(name, unicode.IsControl):
+		return fmt.Errorf("invalid user name %q: must not be empty or *, or contain control characters", name)
+	case hasPassword && strings.ContainsAny(name, "=:"):
+		return fmt.Errorf("user %q must be passwordless, because its name belongs to a certificate or a token", name)
+	case userPattern.MatchString(name):
+		return ValidateName(name)
 	}
 	return nil
 }
@@ -103,6 +120,12 @@ func validateTopicPatterns(path string, names []string, p *problem.List) {
 			p.Add(fmt.Sprintf("%s[%d]", path, i), "invalid topic name %q: must contain only letters, digits, '.', '_' and '-'", name)
 		}
 	}
+}
+
+// ValidateUserPatterns returns all problems with the usernames at a path, which may end with *.
+func ValidateUserPatterns(path string, names []string) (p problem.List) {
+	validatePatterns(path, names, &p)
+	return p
 }
 
 // validatePatterns checks resource names, which may end with *.

@@ -8,6 +8,7 @@ func (Component) Keys() []config.Key {
 		{Name: "Config.users", How: config.Live, Risks: config.Access,
 			Note: "removing a user revokes its ACLs immediately, even for existing connections"},
 		{Name: "Config.defaultQuotas", How: config.Live, Risks: config.Access},
+		{Name: "Config.externalUsers", How: config.Live, Risks: config.Access, Recovery: config.Lost},
 
 		{Name: "User.authentication", How: config.Live,
 			Note: "changing from `scram` revokes the user's passwords; client certificates stay valid until they " +

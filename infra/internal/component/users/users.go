@@ -27,6 +27,7 @@ func (Component) Settings(config.Config) map[string]component.Settings { return 
 // Describe adds the users and their ACLs to the inventory.
 func (comp Component) Describe(c config.Config, _ string, inv *inventory.Cluster) {
 	inv.Users = append(comp.grants(c), inv.Users...) // servers have added their own
+	inv.ExternalUsers = c.ExternalUsers
 }
 
 // States returns nothing, because users have no files or services on the machines.

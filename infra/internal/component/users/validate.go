@@ -18,6 +18,9 @@ import (
 // Validate validates the users. The rules for names and permissions are in package access.
 func (Component) Validate(c *validate.Checker) {
 	validateDefaultQuotas(c)
+	for _, p := range access.ValidateUserPatterns("externalUsers", c.Config.ExternalUsers) {
+		c.Add(p.Path, "%s", p.Message)
+	}
 	if len(c.Config.Users) > 0 && !secured(*c.Config) {
 		first := config.JoinPath("users", slices.Min(slices.Collect(maps.Keys(c.Config.Users))))
 		c.Add(c.SectionOrEntry("users", first), "requires a secured cluster, but this cluster does not enforce ACLs; %s", enableAuthHint(c))

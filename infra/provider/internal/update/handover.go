@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	p "github.com/pulumi/pulumi-go-provider"
@@ -26,7 +27,7 @@ func WithHandover(provider p.Provider, s *State) p.Provider {
 	read, check, diff, create, remove := provider.Read, provider.Check, provider.Diff, provider.Create, provider.Delete
 	provider.Read = func(ctx context.Context, req p.ReadRequest) (p.ReadResponse, error) {
 		res, err := read(ctx, req)
-		if res.ID != "" {
+		if res.ID != "" && !adapter.ReadsByID(ctx) { // reading an object does not make the stack its owner
 			s.Stored.Add(req.Urn, res.Properties)
 		}
 		return res, err
@@ -113,6 +114,26 @@ func Predecessor[S any](ctx context.Context, s *State) (state S) {
 	if req, found := ctx.Value(creationKey{}).(p.CreateRequest); found {
 		for _, stored := range s.Stored.Like(req.Urn, req.Properties) {
 			return adapter.Decode[S](stored)
+		}
+	}
+	return state
+}
+
+// PredecessorIn is like [Predecessor] for an object without locations, whose state records the id of its cluster.
+func PredecessorIn[S any](ctx context.Context, s *State, clusterID string) (state S) {
+	req, found := ctx.Value(creationKey{}).(p.CreateRequest)
+	if !found {
+		return state
+	}
+	identity := s.rules.identity(req.Urn, req.Properties)
+	candidates := []property.Map{s.Latest.With(identity)[req.Urn]}
+	stored := s.Stored.With(identity)
+	for _, urn := range slices.Sorted(maps.Keys(stored)) {
+		candidates = append(candidates, stored[urn])
+	}
+	for _, c := range candidates {
+		if clusterID != "" && adapter.TextAt(c, "clusterId") == clusterID {
+			return adapter.Decode[S](c)
 		}
 	}
 	return state

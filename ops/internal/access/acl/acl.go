@@ -22,6 +22,8 @@ type Binding struct {
 	access.ACL
 	// Declared is true if the ACL comes from the stack file.
 	Declared bool `json:"declared"`
+	// External is true if the stack file lists the user under externalUsers.
+	External bool `json:"external,omitempty"`
 }
 
 // List returns the sorted ACLs of a user, or of all users if user is empty.
@@ -41,7 +43,10 @@ func List(ctx context.Context, s *opsconn.Session, user string) ([]Binding, erro
 	}
 	all := []Binding{}
 	for _, r := range rules {
-		all = append(all, Binding{User: nameIn(r.Principal), ACL: r.ACL, Declared: declares(s.Cluster, r)})
+		name := nameIn(r.Principal)
+		all = append(all, Binding{
+			User: name, ACL: r.ACL, Declared: declares(s.Cluster, r), External: s.Cluster.IsExternalUser(name),
+		})
 	}
 	return all, err
 }
@@ -68,6 +73,11 @@ func declares(c inventory.Cluster, r access.Rule) bool {
 // Undeclared returns the ACLs that are not declared in the stack file.
 func Undeclared(all []Binding) []Binding {
 	return slices.DeleteFunc(slices.Clone(all), func(r Binding) bool { return r.Declared })
+}
+
+// WithoutExternal returns the ACLs of the users that no other stack manages.
+func WithoutExternal(all []Binding) []Binding {
+	return slices.DeleteFunc(slices.Clone(all), func(r Binding) bool { return r.External })
 }
 
 // Delete deletes the given ACLs.

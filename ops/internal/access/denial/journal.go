@@ -1,4 +1,5 @@
-// Package denial summarizes the requests that Kafka's authorizer has denied, and works out how to allow them.
+// Package denial summarizes the requests that Kafka's authorizer has denied, and works out how to allow them. It also
+// summarizes failed logins.
 //
 // The brokers' log is untrusted. A client chooses the names in its requests, and with a line break in a name, it can add a
 // line that cannot be told from a real one. A summary is therefore checked against the cluster's ACLs, and suggests only
@@ -47,6 +48,8 @@ func (e Entry) isProbe() bool {
 // Log holds the denials that one machine has logged in the last hour.
 type Log struct {
 	Entries []Entry
+	// Logins has an element for each failed login.
+	Logins []FailedLogin
 	// Probes counts the denied requests that only inspect the cluster, which Entries omits.
 	Probes int
 	// Unreadable counts the lines that mention a denial in another format. Truncated is true if only the newest lines were read.
@@ -54,7 +57,10 @@ type Log struct {
 	Truncated  bool
 }
 
-// Read reads the denials from the journals of the given units.
+// LoginsTruncated reports whether older failed logins may be missing.
+func (l Log) LoginsTruncated() bool { return len(l.Logins) >= maxLoggedLogins }
+
+// Read reads the denials and the failed logins from the journals of the given units.
 func Read(ctx context.Context, on remote.Runner, units []string) (Log, error) {
 	options := []string{"--since=-1h"}
 	for _, unit := range units {
@@ -67,7 +73,10 @@ func Read(ctx context.Context, on remote.Runner, units []string) (Log, error) {
 	log := Log{Truncated: true}
 	for line := range strings.Lines(string(out.Stdout)) {
 		line = strings.TrimSuffix(line, "\n")
+		login, isLogin := parseLogin(line)
 		switch entry, ok := parse(line); {
+		case isLogin:
+			log.Logins = append(log.Logins, login)
 		case ok && entry.isProbe():
 			log.Probes++
 		case ok:
@@ -92,13 +101,16 @@ func parse(line string) (Entry, bool) {
 	if m == nil {
 		return Entry{}, false
 	}
-	sinceEpoch, _ := time.ParseDuration(m[1] + "s") // it overflows in 2262
 	request := access.ACL{
 		Operation: known(m[3], access.Operations()...), Host: m[4],
 		Resource: known(m[5], access.Topic, access.Group, access.Cluster, access.TransactionalID, "delegationToken", "user"), Name: m[6],
 	}
-	at := time.Unix(0, 0).Add(sinceEpoch).UTC()
-	return Entry{at, m[2], request, m[7]}, request.Operation != "" && request.Resource != ""
+	return Entry{journalTime(m[1]), m[2], request, m[7]}, request.Operation != "" && request.Resource != ""
+}
+
+func journalTime(seconds string) time.Time {
+	sinceEpoch, _ := time.ParseDuration(seconds + "s") // it overflows in 2262
+	return time.Unix(0, 0).Add(sinceEpoch).UTC()
 }
 
 // known returns the name that a word such as DESCRIBE_CONFIGS represents, or "".

@@ -38,8 +38,10 @@ type State struct {
 type Resource struct {
 	Type       string                     `json:"type"`
 	URN        string                     `json:"urn"`
-	Parent     string                     `json:"parent"`  // the URN of the parent
-	Created    string                     `json:"created"` // the time of creation
+	Parent     string                     `json:"parent"`   // the URN of the parent
+	Created    string                     `json:"created"`  // the time of creation
+	External   bool                       `json:"external"` // the program only reads it
+	Delete     bool                       `json:"delete"`   // it awaits its deletion
 	Inputs     json.RawMessage            `json:"inputs"`
 	Outputs    map[string]json.RawMessage `json:"outputs"`
 	StackTrace []struct {

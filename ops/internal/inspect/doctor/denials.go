@@ -20,8 +20,8 @@ import (
 
 const denialsSubject = "denials"
 
-// DeniedRequests records advice for the requests that were denied in the last hour, and still would be. They are not
-// problems of the cluster, and any client could otherwise change the exit code.
+// DeniedRequests records advice for the requests that were denied in the last hour, and still would be, and
+// for failed logins. They are not problems of the cluster, and any client could otherwise change the exit code.
 func (r *Report) DeniedRequests(ctx context.Context, s *opsconn.Session, machines []status.Machine) {
 	if k := s.Cluster.Kafka; k == nil || !k.Closed() && len(k.Listeners) == 0 || r.failed("cluster", "brokers", "id") {
 		return
@@ -29,7 +29,9 @@ func (r *Report) DeniedRequests(ctx context.Context, s *opsconn.Session, machine
 	ctx, cancel := timeout.Limit(ctx, machineTimeout+clusterTimeout)
 	defer cancel()
 	before := len(r.Findings)
-	entries, probes := r.readDenials(ctx, s, machines)
+	journals, errs := parallel.Try(machines, func(m status.Machine) (denial.Log, error) { return denialsOn(ctx, s, m) })
+	defer r.addFailedLogins(*s.Cluster.Kafka, machines, journals)
+	entries, probes := r.collectDenials(machines, journals, errs)
 	if len(entries) > 0 {
 		bindings, err := acl.List(ctx, s, "")
 		if err != nil {
@@ -45,9 +47,11 @@ func (r *Report) DeniedRequests(ctx context.Context, s *opsconn.Session, machine
 	}
 }
 
-// readDenials reads the journals of the brokers, and of the controllers, which authorize the requests that brokers forward.
-func (r *Report) readDenials(ctx context.Context, s *opsconn.Session, machines []status.Machine) (entries []denial.Entry, probes int) {
-	journals, errs := parallel.Try(machines, func(m status.Machine) (denial.Log, error) { return denialsOn(ctx, s, m) })
+// collectDenials joins the journals of the brokers, and of the controllers, which authorize the requests that brokers
+// forward.
+func (r *Report) collectDenials(
+	machines []status.Machine, journals []denial.Log, errs []error,
+) (entries []denial.Entry, probes int) {
 	for i, log := range journals {
 		name := machines[i].Name
 		if errs[i] != nil {

@@ -54,6 +54,8 @@ type Report struct {
 	Health *report.Health `json:"health,omitempty"`
 	// Denials lists the most frequent requests that were denied in the last hour, and that the ACLs still deny.
 	Denials []denial.Denial `json:"denials,omitempty"`
+	// FailedLogins lists the most frequent failed authentications of the last hour.
+	FailedLogins []denial.FailedLogin `json:"failedLogins,omitempty"`
 
 	// wrongMounts lists the machines with a data directory that is not on its disk, and fullDisks the machines with a full one.
 	wrongMounts, fullDisks []string
@@ -178,7 +180,7 @@ func Write(w io.Writer, r Report, style table.Style) error {
 		fmt.Fprintf(&out, "%s found; apply the fixes in the order listed\n", phrase.Count(bad, "problem"))
 	case slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Part == "stack" && f.Subject == "run" }):
 		out.WriteString("no check failed, but a change has not finished; see above\n")
-	case len(r.Denials) > 0:
+	case len(r.Denials)+len(r.FailedLogins) > 0:
 		out.WriteString("no check failed, but clients were denied; see above\n")
 	case slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Part == "cluster" && f.Subject == "jobs" && f.State == Advice }):
 		out.WriteString("no check failed, but a job needs attention; see above\n")

@@ -30,10 +30,12 @@ func (c *checker) checkUndeclaredACLs(ctx context.Context, r *recorder, certific
 
 // evaluateACLs returns a finding for each removed user that can still use its ACLs. weir issues certificates only to
 // declared users, so a certificate of an undeclared user proves that it was removed. Any other undeclared ACL may
-// have been created on purpose, and causes only a warning.
+// have been created on purpose, and causes only a warning, unless its user is external.
 func evaluateACLs(all []acl.Binding, certificates []issued.Certificate) (findings []report.Finding, warnings []string) {
 	allowed := map[string][]string{}
+	external := map[string]bool{}
 	for _, b := range acl.Undeclared(all) {
+		external[b.User] = b.External
 		if !b.Deny {
 			allowed[b.User] = append(allowed[b.User], b.String())
 		}
@@ -42,7 +44,9 @@ func evaluateACLs(all []acl.Binding, certificates []issued.Certificate) (finding
 	for _, user := range slices.Sorted(maps.Keys(allowed)) {
 		acls := phrase.JoinTruncated(allowed[user], maxListedACLs)
 		if !slices.ContainsFunc(certificates, func(c issued.Certificate) bool { return c.User == user && c.Authentication == "" && c.Works() }) {
-			others = append(others, fmt.Sprintf("%s (%s)", user, acls))
+			if !external[user] {
+				others = append(others, fmt.Sprintf("%s (%s)", user, acls))
+			}
 			continue
 		}
 		findings = append(findings, report.Finding{

@@ -47,7 +47,7 @@ func (m *model) suggestVersion(o *keeper.Options) {
 
 // copyTo adds the model's settings, topics and users to a cluster, and reports the differences.
 func (m *model) copyTo(d *declaration, o keeper.Options) (err error) {
-	m.differences, d.sources = map[string][]string{}, m.files
+	d.sources = m.files
 	if d.user, err = m.selectUser(o.User); err != nil {
 		return err
 	}
@@ -57,10 +57,10 @@ func (m *model) copyTo(d *declaration, o keeper.Options) (err error) {
 	if d.user != "" {
 		d.addFixturesUser()
 	}
-	if o.Like != "" {
-		m.compareServers(d)
-	} else {
+	if m.partial {
 		m.addNamedTopics(d)
+	} else {
+		m.compareServers(d)
 	}
 	if m.Connect != nil && len(m.Connect.Connectors)+len(m.Connect.Mirrors) > 0 || len(m.Jobs)+len(m.Backups)+len(m.Kafka.Plugins) > 0 {
 		m.differs("has no connectors, mirrors, jobs, backups or plugins")
@@ -75,6 +75,9 @@ func (m *model) copyTo(d *declaration, o keeper.Options) (err error) {
 }
 
 func (m *model) differs(how string, names ...string) {
+	if m.differences == nil {
+		m.differences = map[string][]string{}
+	}
 	m.differences[how] = append(m.differences[how], names...)
 }
 

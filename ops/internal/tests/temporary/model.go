@@ -24,6 +24,8 @@ type model struct {
 	// name is for messages, and files lists the paths that were read.
 	name  string
 	files []string
+	// partial is true if only topics and users are declared.
+	partial bool
 	// differences holds the ways in which the copy differs, each with the topics or users that it affects.
 	differences map[string][]string
 }
@@ -60,7 +62,7 @@ func readStack(ctx context.Context, like string) (*model, error) {
 	}
 	if _, declared, err := stack.Besides(text); !declared && err == nil {
 		return nil, hint.Wrap(fmt.Errorf("%s declares no cluster", file),
-			"for a team's file, use --include; for a Cluster resource, run pulumi up, and pass the stack's name")
+			"for a team's file, use --include; for a Pulumi program, run pulumi up, and pass the stack's name")
 	}
 	m := &model{name: "stack " + name, files: []string{file}}
 	if m.Config, err = stack.ParseFile(stack.Source{Stack: name, Root: filepath.Dir(file), Home: "~", Offline: true}, text); err != nil {
@@ -74,8 +76,8 @@ func readStack(ctx context.Context, like string) (*model, error) {
 	return m, nil
 }
 
-// readClusterResource returns the last applied inputs of a stack's Cluster resource. It returns nil if the stack has
-// none, or if its file declares a cluster.
+// readClusterResource returns the last applied inputs of a stack's Cluster resource, or else of its topics and users.
+// It returns nil if the stack has no such resource, or if its file declares a cluster.
 func readClusterResource(ctx context.Context, p drive.Project, name string) (*model, error) {
 	text, _ := p.ReadStackFile(name) // a program's stack needs no file
 	if _, declared, _ := stack.Besides(text); declared || !p.HasOwnProgram() {
@@ -91,7 +93,7 @@ func readClusterResource(ctx context.Context, p drive.Project, name string) (*mo
 			"move one cluster's topics and users to a team file, and use --include")
 	}
 	if component == nil {
-		return nil, nil
+		return readApplication(name, s.Store.StateFile(), s.State())
 	}
 	config, err := s.ComponentConfig(ctx, stack.Source{Stack: name, Root: p.Root, Home: "~", Offline: true})
 	if err != nil {
@@ -122,7 +124,7 @@ func readTeamFiles(files []string) (*model, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &model{name: strings.Join(files, " and "), files: files}
+	m := &model{name: strings.Join(files, " and "), files: files, partial: true}
 	m.Config, err = stack.ParseFile(stack.Source{Stack: "test", Offline: true, ReadIncluded: func(name string) ([]byte, error) {
 		path, err := filepath.EvalSymlinks(paths[name])
 		if err != nil {

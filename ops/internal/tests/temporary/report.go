@@ -77,7 +77,7 @@ func (c *cluster) deniedRequests(ctx context.Context, out *strings.Builder, s *o
 	}
 	denials, omitted := denial.Summarize(entries, bindings, s.Cluster.Users)
 	writeDenials(out, denials, omitted, s.Cluster.Topics)
-	c.failedLogins(ctx, out, s)
+	c.failedLogins(out, machines, journals)
 	for _, u := range s.Cluster.Users {
 		if u.Name == c.User && !slices.ContainsFunc(u.ACLs, allowsProducerID) {
 			fmt.Fprintf(out, "only if a producer failed with CLUSTER_AUTHORIZATION_FAILED, which Kafka does not log: "+
@@ -86,14 +86,12 @@ func (c *cluster) deniedRequests(ctx context.Context, out *strings.Builder, s *o
 	}
 }
 
-// loginLines is the number of each broker's latest lines that are searched for a failed login.
-const loginLines = 200
-
-func (c *cluster) failedLogins(ctx context.Context, out *strings.Builder, s *opsconn.Session) {
-	entries, _, _ := logs.Read(ctx, s, c.latest(loginLines))
-	for _, e := range entries {
-		if strings.Contains(e.Message, "Failed authentication") && strings.Contains(e.Message, "invalid credentials") {
-			fmt.Fprintf(out, "%s refused a login; check the password, and that any librdkafka is 2.6.1 or newer (docs/clients.md#kcat-and-older-librdkafka-clients)\n", e.Machine)
+func (c *cluster) failedLogins(out *strings.Builder, machines []string, journals []denial.Log) {
+	refused := func(l denial.FailedLogin) bool { return l.WrongCredentials() && !l.Last.Before(c.since) }
+	for i, log := range journals {
+		if slices.ContainsFunc(log.Logins, refused) {
+			fmt.Fprintf(out, "%s refused a login; check the password, and that any librdkafka is 2.6.1 or newer "+
+				"(docs/clients.md#kcat-and-older-librdkafka-clients)\n", machines[i])
 			return
 		}
 	}

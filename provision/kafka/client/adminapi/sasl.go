@@ -1,6 +1,7 @@
 package adminapi
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -9,17 +10,41 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"weir/provision/kafka/client/rawrequest"
+	"weir/provision/remote/timeout"
 )
+
+func saslHandshake(mechanism string) *kmsg.SASLHandshakeRequest {
+	handshake := kmsg.NewPtrSASLHandshakeRequest()
+	handshake.SetVersion(1) // version 1 wraps SASL tokens in Kafka requests (KIP-152)
+	handshake.Mechanism = mechanism
+	return handshake
+}
+
+// Mechanisms returns the SASL mechanisms of a listener. The dialer must not authenticate. enabled is one of them,
+// because the broker would log any other as a failed authentication.
+func (a Access) Mechanisms(ctx context.Context, address, enabled string) ([]string, error) {
+	ctx, cancel := timeout.Limit(ctx, a.Answer)
+	defer cancel()
+	conn, err := a.Dial(ctx, address)
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close()
+	return timeout.Bounded(ctx, func() ([]string, error) {
+		raw, err := rawrequest.NewClient(conn, a.Client, maxResponseBytes).Exchange(saslHandshake(enabled))
+		if err != nil {
+			return nil, err
+		}
+		return raw.(*kmsg.SASLHandshakeResponse).SupportedMechanisms, nil
+	})
+}
 
 // Authenticate performs SASL authentication on a new connection, so that the client that uses it afterward
 // needs no SASL configuration. The mechanism must be PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512. Invalid credentials
 // result in [ErrWrongPassword].
 func Authenticate(conn io.ReadWriter, client string, l Login) error {
 	transport := rawrequest.NewClient(conn, client, maxResponseBytes)
-	handshake := kmsg.NewPtrSASLHandshakeRequest()
-	handshake.SetVersion(1) // version 1 wraps SASL tokens in Kafka requests (KIP-152)
-	handshake.Mechanism = l.Mechanism
-	raw, err := transport.Exchange(handshake)
+	raw, err := transport.Exchange(saslHandshake(l.Mechanism))
 	if err != nil {
 		return err
 	}

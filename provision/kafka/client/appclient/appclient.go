@@ -11,7 +11,9 @@ import (
 	"io"
 	"maps"
 	"net"
+	"os"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -50,6 +52,12 @@ type Client struct {
 	*cluster.Admin
 	ClusterID string
 	brokers   []string
+	identity  login.Identity
+
+	mu sync.Mutex
+	// onCluster holds the authorized operations that a broker has last reported.
+	onCluster  int32
+	userAccess *UserAccess
 }
 
 // Connect returns a client, which the caller must close.
@@ -59,7 +67,7 @@ func Connect(ctx context.Context, bootstrap []string, id login.Identity) (*Clien
 	if err != nil {
 		return nil, err
 	}
-	c := &Client{ClusterID: k.ClusterID, brokers: slices.Sorted(maps.Keys(k.Brokers))}
+	c := &Client{ClusterID: k.ClusterID, brokers: slices.Sorted(maps.Keys(k.Brokers)), identity: id}
 	if c.Admin, err = cluster.NewAdmin(c.brokers, kafka.VersionOrDefault(k.Version).In(kafka.Mode(k.Mode)), access.Dialer, nil); err != nil {
 		return nil, err
 	}
@@ -84,7 +92,21 @@ var errNoBrokers = errors.New("the metadata lists no brokers")
 // Unreachable reports whether err means that no broker is serving, as opposed to one that refuses the client.
 func Unreachable(err error) bool {
 	op, isNetwork := errors.AsType[*net.OpError](err)
-	return isNetwork && (op.Op == "dial" || op.Timeout()) || remote.Refused(err) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, errNoBrokers)
+	if isNetwork && op.Timeout() {
+		return true
+	}
+	if isNetwork && op.Op == "dial" {
+		return isTransportFailure(op.Err)
+	}
+	return remote.Refused(err) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, errNoBrokers)
+}
+
+// isTransportFailure distinguishes the causes of a failed dial, which includes the TLS handshake and the
+// authentication. A proxy without a backend accepts a connection and closes it.
+func isTransportFailure(err error) bool {
+	return errors.As(err, new(*os.SyscallError)) || errors.As(err, new(*net.DNSError)) ||
+		errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) ||
+		errors.Is(err, os.ErrDeadlineExceeded) || errors.Is(err, context.DeadlineExceeded)
 }
 
 // connectHint names the setting that most likely caused a failure to connect.

@@ -45,7 +45,7 @@ func (c Provider) load() (Config, error) {
 // providerKeys replaces the names of client settings.
 var providerKeys = strings.NewReplacer(
 	"ssl.truststore.location or ssl.ca.location names", "caCertificate holds", "get new client files", "update password and saslMechanism",
-	"docs/applications.md#use-ops-with-the-clients-files", "docs/pulumi-cluster.md#topics-in-an-applications-stack",
+	"docs/applications.md#use-ops-with-the-clients-files", "docs/application-stacks.md#connect",
 	"set both in sasl.jaas.config, or ", "", "sasl.username", "username", "sasl.password", "password", "sasl.mechanism", "saslMechanism",
 	"bootstrap.servers", "bootstrapServers", "security.protocol", "securityProtocol",
 	"ssl.ca.pem", "caCertificate", "ssl.truststore.certificates", "caCertificate", "ssl.truststore.location", "caCertificate",

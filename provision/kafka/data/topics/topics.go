@@ -47,6 +47,8 @@ type Topic struct {
 	Warn                func(string)
 	// Adopted requires consent for every change that lets records expire, now or later.
 	Adopted bool
+	// IfMissing, if set, is returned instead of creating the topic.
+	IfMissing error
 	// OnExisting, if set, is called when Apply finds that the topic exists, before any change. Its result replaces Adopted.
 	OnExisting func(current cluster.ExistingTopic) (adopted bool)
 	// OnCreated, if set, is called when Apply has created the topic, with the result of [AwaitID].
@@ -96,6 +98,9 @@ func (t Topic) CheckExpiry(ctx context.Context, admin *cluster.Admin, current ka
 // CheckCreate returns an error if the topic may only be updated, because a new one would be unfit as an internal topic, or would
 // collide with the directories of an earlier one.
 func (t Topic) CheckCreate(ctx context.Context, admin *cluster.Admin) error {
+	if t.IfMissing != nil {
+		return t.IfMissing
+	}
 	return cmp.Or(internaltopic.CheckCreate(t.Name, t.Partitions, t.Config), orphan.CheckCreate(ctx, admin, t.Name))
 }
 

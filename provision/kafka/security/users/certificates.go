@@ -32,6 +32,9 @@ func (u User) CheckName(ctx context.Context, current access.User) error {
 	if hasToken || u.ReinstatesCertificates || u.isGranted(current) {
 		return nil
 	}
+	if u.Restricted != nil && (!u.Restricted.ReadsCertificates || len(current.ACLs) > 0) { // a removed user has no ACLs
+		return nil
+	}
 	issued, err := u.issuedCertificates(ctx)
 	if err != nil {
 		return fmt.Errorf("cannot check whether a certificate for the new user %s is still valid: %w: %w",

@@ -32,7 +32,39 @@ func errTwoPasswords(name string, known bool) error {
 // KeepsLogin reports whether the stored password is still the user's password after an update.
 func (u User) KeepsLogin(previous Stored) bool {
 	l := previous.Login
-	return u.PasswordPort != nil && l != nil && (u.Password == nil || *u.Password == l.Password) && (u.Password != nil || u.Rotated <= l.Since)
+	if l == nil || !u.hasPassword() {
+		return false
+	}
+	if u.Password != nil {
+		return *u.Password == l.Password
+	}
+	return u.Rotated <= l.Since
+}
+
+func (u User) hasPassword() bool {
+	if u.Restricted != nil {
+		return !u.Passwordless
+	}
+	return u.PasswordPort != nil
+}
+
+// newLogin returns the declared or a generated password, without a mechanism.
+func (u User) newLogin() *Login {
+	return &Login{
+		Password: *cmp.Or(u.Password, new(access.NewPassword())),
+		Since:    cmp.Or(u.Rotated, time.Now().UTC().Format(time.RFC3339)),
+	}
+}
+
+// isSet reports whether the cluster already accepts the declared password, and if so, sets the mechanism of l.
+func (u User) isSet(ctx context.Context, l *Login, current access.User) bool {
+	for _, mechanism := range current.Passwords {
+		l.Mechanism = mechanism
+		if u.Password != nil && u.canTest(mechanism) && u.authenticate(ctx, *l) == nil {
+			return true
+		}
+	}
+	return false
 }
 
 // password returns the user's next credentials, and whether they must be written to the cluster. A new password
@@ -44,11 +76,9 @@ func (u User) password(ctx context.Context, previous Stored, current access.User
 	if l := previous.Login; u.KeepsLogin(previous) {
 		return l, previous.Refused || !slices.Contains(current.Passwords, l.Mechanism), nil
 	}
-	next = &Login{Password: *cmp.Or(u.Password, new(access.NewPassword())), Since: cmp.Or(u.Rotated, time.Now().UTC().Format(time.RFC3339))}
-	for _, next.Mechanism = range current.Passwords { // may have been set by a run whose result was not saved
-		if u.Password != nil && u.authenticate(ctx, *next) == nil {
-			return next, false, nil
-		}
+	next = u.newLogin()
+	if u.isSet(ctx, next, current) { // by a run whose result was not saved
+		return next, false, nil
 	}
 	taken := current.Passwords
 	if previous.Login != nil { // even if the queried broker no longer lists it
@@ -66,23 +96,33 @@ func (u User) password(ctx context.Context, previous Stored, current access.User
 }
 
 // authenticate logs in as the user on every live broker. A broker that is down catches up on the password
-// before it serves clients again.
+// before it serves clients again. It returns nil if the password cannot be tested.
 func (u User) authenticate(ctx context.Context, l Login) error {
+	if !u.canTest(l.Mechanism) {
+		return nil
+	}
+	return cmp.Or(u.logIn(ctx, l)...)
+}
+
+// logIn returns the result for each live broker, or the error that prevented listing them.
+func (u User) logIn(ctx context.Context, l Login) []error {
 	view, err := u.Admin.View(ctx)
 	if err != nil {
-		return err
+		return []error{err}
 	}
 	credentials := adminapi.Login{
 		User: u.Name, Password: l.Password, Mechanism: l.Mechanism, Authority: u.CACertificate,
 	}
-	errs := parallel.Map(slices.Sorted(maps.Keys(view.Brokers)), func(id int32) error {
+	return parallel.Map(slices.Sorted(maps.Keys(view.Brokers)), func(id int32) error {
+		if u.PasswordPort == nil {
+			return u.Restricted.LogIn(ctx, view.Brokers[id], credentials)
+		}
 		host, _, err := net.SplitHostPort(view.Brokers[id])
 		if err != nil {
 			return err
 		}
 		return u.Client.LogIn(ctx, net.JoinHostPort(host, strconv.Itoa(*u.PasswordPort)), credentials)
 	})
-	return cmp.Or(errs...)
 }
 
 // passwordProblem returns the reason that the user needs a new password: either the cluster rejects the stored
@@ -91,6 +131,10 @@ func (u User) authenticate(ctx context.Context, l Login) error {
 func (u User) passwordProblem(ctx context.Context, l *Login, current access.User) *string {
 	reason := "rejected by the cluster"
 	switch {
+	case u.Restricted != nil:
+		if reason = u.ownPasswordProblem(ctx, l, current); reason == "" {
+			return nil
+		}
 	case len(u.unwantedPasswords(current)) > 0:
 		reason = "set for " + strings.Join(current.Passwords, " and ")
 	case u.PasswordPort == nil:

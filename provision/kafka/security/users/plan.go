@@ -23,8 +23,10 @@ const propagationTimeout = time.Minute
 // Plan holds the requests that change a user, in order.
 type Plan struct {
 	// Login is the user's password after the change, or nil.
-	Login    *Login
-	requests []request
+	Login *Login
+	// Passwords lists the mechanisms whose passwords a restricted user owns after the change.
+	Passwords []string
+	requests  []request
 }
 
 type request struct {
@@ -42,15 +44,31 @@ func (p Plan) Steps() (all []machine.Step) {
 
 // Plan returns the changes from the current to the declared state.
 func (u User) Plan(ctx context.Context, stored Stored, current access.User) (Plan, error) {
+	p, err := u.planPasswords(ctx, stored, current)
+	if err == nil && u.Restricted != nil {
+		err = u.checkOwnership(stored, current, u.Grant)
+	}
+	p.requests = append(p.requests, u.grantChanges(current, stored.Grant, u.Grant)...)
+	return p, err
+}
+
+func (u User) planPasswords(ctx context.Context, stored Stored, current access.User) (Plan, error) {
+	if u.Restricted != nil {
+		return u.planOwnPasswords(ctx, stored, current)
+	}
 	next, mustSet, err := u.password(ctx, stored, current)
 	p := Plan{Login: next}
 	if mustSet {
-		p.requests = []request{{[]machine.Step{u.step(machine.Create, "password", next.Mechanism)}, func(ctx context.Context) error {
-			return u.Admin.SetPassword(ctx, u.Name, access.Password{Mechanism: next.Mechanism, Text: next.Password})
-		}}}
+		p.requests = []request{u.passwordChange(*next)}
 	}
-	p.requests = slices.Concat(p.requests, u.revocations(u.unwantedPasswords(current)), u.grantChanges(current, stored.Grant, u.Grant))
+	p.requests = append(p.requests, u.revocations(u.unwantedPasswords(current))...)
 	return p, err
+}
+
+func (u User) passwordChange(l Login) request {
+	return request{[]machine.Step{u.step(machine.Create, "password", l.Mechanism)}, func(ctx context.Context) error {
+		return u.Admin.SetPassword(ctx, u.Name, access.Password{Mechanism: l.Mechanism, Text: l.Password})
+	}}
 }
 
 // PlanRemoval removes the ACLs first, so that existing connections lose access.
@@ -135,6 +153,13 @@ func (u User) Remove(ctx context.Context, stored Stored) error {
 		u.Warn(fmt.Sprintf("the ACLs of user %[1]s cannot be deleted without an authorizer, and apply again if authorizer.class.name is set; "+
 			"in that case, run `ops acl delete %[1]s`", u.Name))
 	}
+	if u.Restricted != nil {
+		own, err := u.ownPasswords(ctx, stored, current)
+		if err != nil {
+			return err
+		}
+		stored.Grant.Passwords = own.mechanisms
+	}
 	return u.send(ctx, u.PlanRemoval(stored, current))
 }
 
@@ -142,6 +167,9 @@ func (u User) Remove(ctx context.Context, stored Stored) error {
 // declared. It first adds the declared ones, so that a client never loses a permission that both declarations allow.
 func (u User) HandOver(ctx context.Context, stored Stored, declared access.User) error {
 	current, err := u.Await(ctx)
+	if err == nil && u.Restricted != nil {
+		err = u.checkOwnership(stored, current, declared)
+	}
 	if err != nil {
 		return err
 	}

@@ -29,7 +29,10 @@ type User struct {
 	Grant access.User
 	// Shared is true if ACLs and passwords may also be managed outside of weir.
 	Shared bool
+	// Restricted is set if a client's credentials manage the user. Shared must then be true.
+	Restricted *Restricted
 	// PasswordPort is nil for a user without a password. Passwordless also revokes the passwords that others have set.
+	// A restricted user has a password unless it is Passwordless, and revokes only its own passwords.
 	PasswordPort *int
 	Passwordless bool
 	// Password is nil if it is generated.
@@ -53,9 +56,11 @@ type User struct {
 
 // Stored is the result of the last update.
 type Stored struct {
-	// Grant holds the ACLs and quotas that weir owns.
+	// Grant holds the ACLs and quotas that weir owns, and the passwords that a restricted user owns.
 	Grant access.User
 	Login *Login
+	// Adopted is true if a restricted user existed before it was declared, and was not imported.
+	Adopted bool
 	// Refused is true if the cluster has rejected Login since then.
 	Refused bool
 }
@@ -79,13 +84,16 @@ func (u User) Owned(before, current access.User) access.User {
 }
 
 // revocable returns the ACLs, quotas and passwords to remove when the user is no longer declared. In a shared
-// cluster, these are only the ACLs and quotas that weir created.
+// cluster, these are only the ones that weir owns.
 func (u User) revocable(owned, current access.User) access.User {
 	if !u.Shared {
 		return current
 	}
 	current.ACLs = slices.DeleteFunc(slices.Clone(current.ACLs), func(a access.ACL) bool { return !slices.Contains(owned.ACLs, a) })
-	current.Quotas, current.Passwords = maps.Clone(current.Quotas), nil
+	current.Quotas = maps.Clone(current.Quotas)
+	current.Passwords = slices.DeleteFunc(slices.Clone(current.Passwords), func(mechanism string) bool {
+		return u.Restricted == nil || !slices.Contains(owned.Passwords, mechanism)
+	})
 	maps.DeleteFunc(current.Quotas, func(name string, _ float64) bool { _, ours := owned.Quotas[name]; return !ours })
 	return current
 }

@@ -1,5 +1,6 @@
 // Command program is the Pulumi program of the tests that use only the Pulumi CLI. It declares what program.json describes.
-// In the stack named application, it declares the topics in topics.json instead.
+// In the stack named application, it declares the topics in topics.json instead, and in the stack named team, the
+// topics and users in team.json.
 package main
 
 import (
@@ -29,6 +30,9 @@ func main() {
 	pulumi.Run(func(ctx *pulumi.Context) error {
 		if ctx.Stack() == "application" {
 			return declareClientTopics(ctx)
+		}
+		if ctx.Stack() == "team" {
+			return declareTeam(ctx)
 		}
 		var d description
 		text, err := os.ReadFile("program.json")
