@@ -119,7 +119,7 @@ func (r Roll) needsRestart(v cluster.View, id int32) bool {
 func evaluateStuck(v cluster.View, id int32) (warn health.Findings, err error) {
 	warn, block := withoutDeletedCanaries(v).CanStop(id)
 	subject := fmt.Sprint("broker ", id)
-	warn.Add(subject, "", "is out of sync and makes no progress, so it restarts without a full ISR")
+	warn.Add(subject, "", "out of sync; it makes no progress, so it restarts without a full ISR")
 	return warn, block.Err()
 }
 
