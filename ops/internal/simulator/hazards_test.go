@@ -48,6 +48,8 @@ var hazardous = map[string]string{
 	"a bad setting is reverted on ZooKeeper": "zookeeper:1" + badSetting + "bad-setting up succeeds",
 	"a stuck broker goes first":              "dedicated:1" + badSetting + "bad-setting heap up succeeds",
 	"a bad setting does not spread":          "dedicated:1" + badSetting + "up fails=ISR avoids=restart",
+	"only the stuck broker may restart": noReplicas4 + "pair:m4 lag:m4 wait ops_roll_--yes_--only=m2_--timeout=1s " +
+		"avoids=restart fails=broker_4_on_m4 fails=not_in_the_ISR",
 	"a stuck broker can be restarted": "dedicated:1" + badSetting + "ops_roll_--yes_--only=m1 " +
 		"fails=is_back makes=m1:_restart",
 	"a stuck broker waits for one that is down": "dedicated:1" + badSetting + "bad-setting freeze:m2 wait up " +
