@@ -107,7 +107,8 @@ func TestRead_PreservesSecretMarkers(t *testing.T) {
 }
 
 func TestRead_ClearsUnreachableWhenMachineRecovers(t *testing.T) {
-	server := remotetest.Start(t, remotetest.Config{Name: "m1"}) // gives read-only access to the local host
+	// It gives read-only access to the local host. On a busy one it seems distant, but has no room for spare sessions.
+	server := remotetest.Start(t, remotetest.Config{Name: "m1", MaxSessions: 1})
 	h := server.Host()
 	declaration := validInputs(t, "Host")
 	declaration["connection"] = property.New(object{

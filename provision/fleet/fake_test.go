@@ -83,7 +83,8 @@ func (m *fakeMachine) handle(channel ssh.Channel, _ <-chan struct{}) {
 	m.mu.Lock()
 	boot, down := m.boot, m.stuck && slices.Contains(m.received, "reboot")
 	m.mu.Unlock()
-	switch text := script.String(); {
+	_, text, _ := strings.Cut(script.String(), "\n") // the first line has the length
+	switch {
 	case down: // the script may be truncated, because the caller's timeout can expire while it is being sent
 		m.server.DropConnections()
 	case text == "true\n":

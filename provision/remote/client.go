@@ -28,6 +28,7 @@ type Client struct {
 	slots    chan struct{} // semaphore for running sessions
 	stopping chan struct{} // semaphore for the extra session that stops a running script
 	sudo     sudoState
+	spares   spares
 
 	once sync.Once
 	done chan struct{}
@@ -87,6 +88,7 @@ func (c *Client) end(err error) {
 		close(c.done)
 		_ = c.conn.Close()
 		c.release()
+		c.spares.disable()
 	})
 }
 

@@ -279,6 +279,7 @@ func (c *Client) newSession(ctx context.Context) (*ssh.Session, error) {
 		if !atLimit(err) {
 			return nil, c.cause(err)
 		}
+		c.spares.disable()
 		if certain && allowed < neededSessions {
 			return nil, &SessionLimitError{Allowed: allowed, Err: err}
 		}
@@ -306,6 +307,13 @@ func (o *sessionTracker) begin() (ends int) {
 	defer o.mu.Unlock()
 	o.open++
 	return o.ends
+}
+
+// count returns the number of sessions that sshd may be counting.
+func (o *sessionTracker) count() int {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.open
 }
 
 // refused records a refusal and returns the number of sessions that sshd allows. The result is certain only if

@@ -9,9 +9,9 @@ import (
 
 // TestPrograms compares the loader and stopper shell programs with their golden files.
 func TestPrograms(t *testing.T) {
-	plain, _ := become{}.load(Script{Text: "echo it's"}, "weir-tag")
+	plain := become{}.loader("weir-tag")
 	asking := become{prefix: []string{"sudo", "-S", "-k", "-p", "", "--"}, password: "secret"}
-	elevated, _ := asking.load(Script{Text: "echo it's\n"}, "weir-tag")
+	elevated := asking.loader("weir-tag")
 	for file, got := range map[string]string{
 		"loader.sh":      plain,
 		"loader-sudo.sh": elevated,

@@ -43,10 +43,9 @@ func (c *Client) run(ctx context.Context, how become, s Script) (Result, error) 
 		limit = DefaultLimit
 	}
 	tag := newTag()
-	command, input := how.load(s, tag)
 	return c.exec(ctx, task{
-		step: s.Step, command: command, shown: how.shown(), become: how, tag: tag,
-		input: input, limit: limit, line: s.Line, onExit: s.OnExit,
+		step: s.Step, command: how.loader(tag), shown: how.shown(), become: how, tag: tag,
+		input: how.input(s), limit: limit, line: s.Line, onExit: s.OnExit,
 	})
 }
 
@@ -84,11 +83,16 @@ func (c *Client) exec(ctx context.Context, t task) (Result, error) {
 	}
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	out := &output{limit: t.limit, line: t.line, stop: stop, greeting: greeting{marker: t.tag}}
-	running := &session{client: c, task: t, stdout: out}
+	running := c.spares.take(ctx, t)
+	if running == nil {
+		running = c.launch(ctx, t)
+	}
+	out := running.stdout
+	out.attach(t, stop)
 	if err := running.start(ctx); err != nil {
 		return Result{}, err
 	}
+	c.spares.refill(ctx, c, t)
 	err := running.wait(ctx)
 	stdout, limitErr := out.close(err == nil)
 	if limitErr != nil {
@@ -134,16 +138,27 @@ var errStopped = errors.New("the script was stopped")
 
 // output collects a script's stdout and stops the script if it exceeds the limit.
 type output struct {
+	mu sync.Mutex
+	// greeting holds the login shell's output, which precedes the script's.
+	greeting greeting
+	// These are set by attach. Until then, only the greeting can arrive.
 	limit int64
 	line  func(string)
 	stop  func(error)
-	// greeting holds the login shell's output, which precedes the script's.
-	greeting greeting
 
-	mu      sync.Mutex
 	written int64
 	buf     bytes.Buffer // all output, or only the incomplete last line if streaming
 	failed  error
+}
+
+// attach directs the output to a task.
+func (o *output) attach(t task, stop func(error)) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.limit, o.line, o.stop = t.limit, t.line, stop
+	if o.failed != nil {
+		stop(o.failed)
+	}
 }
 
 func (o *output) Write(p []byte) (int, error) {

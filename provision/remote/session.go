@@ -26,7 +26,12 @@ type session struct {
 	stdout *output
 	stderr tail
 
-	ssh   *ssh.Session
+	// opened is closed once the command has started or failed to start. The next three fields are then set.
+	opened  chan struct{}
+	ssh     *ssh.Session
+	input   io.WriteCloser
+	openErr error
+
 	ended chan error    // receives the command's result
 	fed   chan struct{} // closed when sending the input has finished or failed
 
@@ -34,47 +39,53 @@ type session struct {
 	readErr error
 }
 
-// opened is the result of opening a session and starting its command.
-type opened struct {
-	session *ssh.Session
-	input   io.WriteCloser
-	err     error
+// launch begins to open a session and to start a task's command. The library's calls do not take a context, so they
+// run in a goroutine. An abandoned goroutine exits when the machine responds or the connection closes.
+func (c *Client) launch(ctx context.Context, t task) *session {
+	s := &session{
+		client: c, task: t,
+		stdout: &output{limit: t.limit, line: t.line, stop: func(error) {}, greeting: greeting{marker: t.tag}},
+		opened: make(chan struct{}), ended: make(chan error, 1), fed: make(chan struct{}),
+	}
+	go func() {
+		s.openErr = s.open(ctx, t.command)
+		close(s.opened)
+		if s.openErr == nil {
+			s.ended <- s.ssh.Wait()
+		}
+	}()
+	return s
 }
 
-// start opens the session, starts the command and begins sending its input. The library's calls do not take a
-// context, so they run in a goroutine. An abandoned goroutine exits when the machine responds or the connection
-// closes.
+func (s *session) open(ctx context.Context, command string) (err error) {
+	if s.ssh, err = s.client.newSession(ctx); err != nil {
+		return fmt.Errorf("open SSH session: %w", err)
+	}
+	s.ssh.Stdout, s.ssh.Stderr = s.stdout, &s.stderr
+	if s.input, err = s.ssh.StdinPipe(); err == nil {
+		err = s.ssh.Start(command)
+	}
+	return s.client.cause(err)
+}
+
+// start waits until the command has started, and begins sending its input.
 func (s *session) start(ctx context.Context) error {
-	result := make(chan opened, 1)
-	go func() { result <- s.open(ctx) }()
 	select {
-	case o := <-result:
-		if o.err != nil {
-			s.client.discard(o.session, false)
-			return s.client.connectError(o.err)
+	case <-s.opened:
+		if s.openErr != nil {
+			s.client.discard(s.ssh, false)
+			return s.client.connectError(s.openErr)
 		}
-		s.ssh, s.ended, s.fed = o.session, make(chan error, 1), make(chan struct{})
-		go s.feed(o.input)
-		go func() { s.ended <- s.ssh.Wait() }()
+		go s.feed(s.input)
 		return nil
 	case <-ctx.Done():
-		go func() { s.client.discard((<-result).session, true) }()
+		go func() {
+			<-s.opened
+			s.client.discard(s.ssh, true)
+		}()
 		s.client.stop(ctx, s.task)
 		return s.client.commandError(s.task.step, s.task.shown, stopped(ctx))
 	}
-}
-
-func (s *session) open(ctx context.Context) opened {
-	session, err := s.client.newSession(ctx)
-	if err != nil {
-		return opened{err: fmt.Errorf("open SSH session: %w", err)}
-	}
-	session.Stdout, session.Stderr = s.stdout, &s.stderr
-	input, err := session.StdinPipe()
-	if err == nil {
-		err = session.Start(s.task.command)
-	}
-	return opened{session: session, input: input, err: s.client.cause(err)}
 }
 
 // wait returns the command's result, or the reason why it was interrupted.

@@ -171,8 +171,9 @@ const loaderFailed = 125
 // works whether or not sudo consumed the password.
 const startMark = "weir-script"
 
-// loader returns a shell program that reads exactly n bytes of script from stdin, evaluates them in the current
-// shell and leaves the rest of stdin for the script.
+// loader returns a shell program that reads a line with a length from stdin, and then exactly that many bytes of
+// script. It evaluates them in the current shell, and leaves the rest of stdin for the script. It does not depend on
+// the script, so it can start earlier; see spare.go.
 //
 // A shell that read the script directly from stdin could read ahead into the data that follows, as dash does.
 // So do some implementations of `head -c`, including busybox's. dd reads only what it is told to. The script is
@@ -183,15 +184,17 @@ const startMark = "weir-script"
 // the end of the script. The only argument is the run's tag (see session.go), which is hidden from the script.
 // It is printed first to mark the end of the login shell's own output (see dial.go). The program contains no
 // single quotes or newlines, so any login shell passes it through unchanged.
-func loader(n int, marked bool) string {
+func loader(marked bool) string {
 	var b strings.Builder
 	b.WriteString(`echo "$1"; shift; PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin; export PATH; `)
 	if marked {
 		fmt.Fprintf(&b, `IFS= read -r weir; [ "$weir" = %s ] || IFS= read -r weir; `, startMark)
 		fmt.Fprintf(&b, `[ "$weir" = %s ] || { echo "script was not received" >&2; exit %d; }; `, startMark, loaderFailed)
 	}
-	fmt.Fprintf(&b, `weir=$(dd bs=%d count=1 iflag=fullblock 2>/dev/null; echo "#"); `, n)
-	fmt.Fprintf(&b, `[ "${#weir}" -eq %d ] || { echo "script was truncated: received ${#weir} of %d bytes" >&2; exit %d; }; `, n+1, n+1, loaderFailed)
+	fmt.Fprintf(&b, `read -r weir || exit %d; set -- "$weir"; `, loaderFailed)
+	b.WriteString(`weir=$(dd bs="$1" count=1 iflag=fullblock 2>/dev/null; echo "#"); `)
+	b.WriteString(`[ "${#weir}" -gt "$1" ] || { echo "script was truncated: received ${#weir} of $1 bytes" >&2; `)
+	fmt.Fprintf(&b, `exit %d; }; shift; `, loaderFailed)
 	b.WriteString(`eval "$weir"`)
 	return b.String()
 }
@@ -214,19 +217,21 @@ func (b become) command(program string, args ...string) string {
 	return QuoteAll(append(words, args...)...)
 }
 
-// load returns the command line and the complete stdin for running s.
-func (b become) load(s Script, tag string) (command string, input io.Reader) {
+// loader returns the command line that runs any script.
+func (b become) loader(tag string) string { return b.command(loader(b.password != ""), tag) }
+
+// input returns the loader's complete stdin for running s.
+func (b become) input(s Script) io.Reader {
 	text := s.Text
 	if !strings.HasSuffix(text, "\n") {
 		text += "\n"
 	}
-	head := text
+	head := fmt.Sprintf("%d\n%s", len(text), text)
 	if b.password != "" {
-		head = b.password + "\n" + startMark + "\n" + text
+		head = b.password + "\n" + startMark + "\n" + head
 	}
-	input = strings.NewReader(head)
-	if s.Stdin != nil {
-		input = io.MultiReader(input, s.Stdin)
+	if s.Stdin == nil {
+		return strings.NewReader(head)
 	}
-	return b.command(loader(len(text), b.password != ""), tag), input
+	return io.MultiReader(strings.NewReader(head), s.Stdin)
 }

@@ -51,6 +51,17 @@ func Observe(ctx context.Context, host string, roundTrip time.Duration) {
 	}
 }
 
+// Distant reports whether the measured round-trip time to host is longer than on a local network.
+func Distant(ctx context.Context, host string) bool {
+	d := distanceOf(ctx)
+	if d == nil {
+		return false
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.shortest[host] >= roundTripStep
+}
+
 // factor returns the factor for the most distant host. measured is false before the first measurement.
 func (d *Distance) factor() (factor float64, measured bool) {
 	d.mu.Lock()
