@@ -59,6 +59,10 @@ var coverage = []struct{ feature, tests string }{
 		"Guards with every optional key omitted",
 		"TestDefaults_StackFile_Soak, TestDefaults_Cluster_Soak, TestDefaults_UpgradeFromRelease_Soak",
 	},
+	{
+		"Default tuning, and a first start that fails",
+		"TestTuning_ReachesReleasedClusterAtItsRestart_Soak, TestFirstInstallation_ExplainsFailedStart_Soak",
+	},
 	{"Adding, replacing and removing machines", "TestInterruptions/replacement, TestReplaceMachine_UnderLoad_Soak, TestUp_RebalancesWhenScaling_Soak"},
 	{"Rebalancing and reassignment", "TestInterruptions/rebalance, TestSoakReassignment, TestTraffic_BalancesSkewedLoad_Soak"},
 	{"Lost locks, and a workstation that sleeps or disconnects", "TestRollingRestart_SurvivesWorkstationFaults_Soak"},

@@ -34,6 +34,8 @@ var descriptions = map[string]string{
 	"log.segment.bytes":                        "Segments are at most 1 GiB. Retention deletes only whole segments.",
 	"offsets.retention.minutes":                "Committed offsets are retained for a week, like the records.",
 	"controlled.shutdown.enable":               "A broker transfers its partition leadership before it stops.",
+	"replica.fetch.backoff.ms":                 "How long a follower waits after a failed fetch, as from a new leader.",
+	"replica.fetch.wait.max.ms":                "How long a follower's fetch waits for records.",
 	"replica.lag.time.max.ms":                  "A follower that lags for longer than this is removed from the ISR.",
 	"auto.leader.rebalance.enable":             "Leadership returns to the preferred replicas automatically.",
 	"num.recovery.threads.per.data.dir":        "The number of threads per log directory that recover logs after a crash.",

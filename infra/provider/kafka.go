@@ -17,6 +17,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/procedure/policy"
 	"weir/provision/machine"
+	"weir/provision/machine/jvm"
 	"weir/provision/remote"
 	"weir/provision/workstation/consent"
 	"weir/provision/zookeeper"
@@ -55,7 +56,7 @@ func newKafka(env *Env) *Kafka {
 					recorder.Warn(ctx, err.Error())
 				}
 			}
-			archiveClasses(ctx, env, k)
+			archiveClasses(ctx, env, k.all(), k.serviceOn)
 		},
 	}, env}
 }
@@ -300,19 +301,35 @@ func unsecuredWarning(k *KafkaArgs) string {
 	return "the broker listener is unencrypted and unauthenticated; expose its port only to a trusted network"
 }
 
-// archiveClasses creates a class data sharing archive that speeds up the brokers' next start. It is only an
-// optimization, so failures are warnings.
-func archiveClasses(ctx context.Context, env *Env, k *KafkaArgs) {
-	spec := k.Spec()
+// archiveClasses builds the class data sharing archives that speed up the next start of the servers, whose settings
+// serviceOf returns. It is only an optimization, so failures are warnings.
+func archiveClasses(ctx context.Context, env *Env, all servers, serviceOf func(machine string) jvm.Service) {
+	machines := map[string]bool{}
 	var wg sync.WaitGroup
-	for i, b := range k.Brokers {
+	for _, s := range all {
+		if machines[s.Machine] {
+			continue
+		}
+		machines[s.Machine] = true
 		wg.Go(func() {
-			if err := spec.On(spec.BrokerNode(spec.Brokers[i])).KeepClasses(ctx, env.Fleet.Pool.On(b.Connection.Host(b.Machine))); err != nil {
+			on := env.Fleet.Pool.On(s.Connection.Host(s.Machine))
+			if err := serviceOf(s.Machine).KeepClasses(ctx, on); err != nil {
 				recorder.Warn(ctx, err.Error())
 			}
 		})
 	}
 	wg.Wait()
+}
+
+// serviceOn returns the JVM settings on a machine, with the overrides of its broker.
+func (k *KafkaArgs) serviceOn(machine string) jvm.Service {
+	spec := k.Spec()
+	for _, b := range spec.Brokers {
+		if b.Machine == machine {
+			return spec.On(spec.BrokerNode(b)).Service
+		}
+	}
+	return spec.Service
 }
 
 func (k *KafkaArgs) IntermediateStates() []lifecycle.Targets {

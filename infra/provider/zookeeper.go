@@ -8,6 +8,7 @@ import (
 	"weir/infra/internal/carry"
 	"weir/infra/provider/internal/lifecycle"
 	"weir/provision/fleet/departure"
+	"weir/provision/machine/jvm"
 	"weir/provision/zookeeper"
 )
 
@@ -24,6 +25,9 @@ func newZooKeeper(env *Env) *ZooKeeper {
 		},
 		Args:  func(s *ZooKeeperState) *ZooKeeperArgs { return &s.ZooKeeperArgs },
 		Guard: env.guardEnsemble,
+		Done: func(ctx context.Context, z *ZooKeeperArgs) {
+			archiveClasses(ctx, env, z.servers(), func(string) jvm.Service { return z.Spec().Service })
+		},
 	}}
 }
 

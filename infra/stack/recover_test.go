@@ -275,7 +275,7 @@ func checkRoundTrip(t *testing.T, root, cluster string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	made := rendered(t, root, cluster)
+	made, adopts := rendered(t, root, cluster), strings.Contains(cluster, "adopt: true")
 	found, problems := stack.Recover(installed(t, before, made), nil)
 	if len(problems) > 0 || len(found.Notes) > 0 {
 		t.Fatalf("%v\nnotes: %q", problems.Err(), found.Notes)
@@ -291,6 +291,10 @@ func checkRoundTrip(t *testing.T, root, cluster string) {
 		t.Errorf("the connectors were\n%+v\nand would be\n%+v", a, b)
 	}
 	again := rendered(t, root, recoverableCluster(t, text))
+	if adopts { // without adopt, the brokers also get the default tuning
+		const brokers = "weir:index:Kafka kafka"
+		made[brokers] = rendered(t, root, strings.ReplaceAll(cluster, "adopt: true", "adopt: false"))[brokers]
+	}
 	for token, machines := range made {
 		if now := again[token]; withoutCertificates(machines) != withoutCertificates(now) {
 			t.Errorf("%s would be another, by\n%s\nit was  %v\nand would be %v", token, text, machines, now)

@@ -2510,7 +2510,7 @@ type ClusterKafka struct {
 	Heap *string `pulumi:"heap"`
 	// How long `beforeRestart` or `afterRestart` may run before it is killed. Defaults to `600`.
 	HookTimeoutSeconds *int `pulumi:"hookTimeoutSeconds"`
-	// Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` shortens the startup at the cost of peak performance. It can also contain system properties (`-Dname=value`). `-XX:SharedArchiveFile=PATH` names a class data sharing archive, which halves the work of starting a server. With Kafka 3.9.2 and 4.4.0, an update that changes the brokers creates a missing archive in the background.
+	// Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` shortens the startup at the cost of peak performance. It can also contain system properties (`-Dname=value`). `-XX:SharedArchiveFile=PATH` replaces the path of the [class archive](docs/changes.md#rolling-restart).
 	JvmOptions *string `pulumi:"jvmOptions"`
 	// Defines custom listeners, which replace `port`, `tls` and `security`. They require a cluster without ZooKeeper. The first one is the inter-broker listener. Configure their authentication and encryption under `config`, using Kafka's own settings.
 	Listeners []ClusterListener `pulumi:"listeners"`
@@ -2615,7 +2615,7 @@ type ClusterKafkaArgs struct {
 	Heap pulumi.StringPtrInput `pulumi:"heap"`
 	// How long `beforeRestart` or `afterRestart` may run before it is killed. Defaults to `600`.
 	HookTimeoutSeconds pulumi.IntPtrInput `pulumi:"hookTimeoutSeconds"`
-	// Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` shortens the startup at the cost of peak performance. It can also contain system properties (`-Dname=value`). `-XX:SharedArchiveFile=PATH` names a class data sharing archive, which halves the work of starting a server. With Kafka 3.9.2 and 4.4.0, an update that changes the brokers creates a missing archive in the background.
+	// Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` shortens the startup at the cost of peak performance. It can also contain system properties (`-Dname=value`). `-XX:SharedArchiveFile=PATH` replaces the path of the [class archive](docs/changes.md#rolling-restart).
 	JvmOptions pulumi.StringPtrInput `pulumi:"jvmOptions"`
 	// Defines custom listeners, which replace `port`, `tls` and `security`. They require a cluster without ZooKeeper. The first one is the inter-broker listener. Configure their authentication and encryption under `config`, using Kafka's own settings.
 	Listeners ClusterListenerArrayInput `pulumi:"listeners"`
@@ -2851,7 +2851,7 @@ func (o ClusterKafkaOutput) HookTimeoutSeconds() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v ClusterKafka) *int { return v.HookTimeoutSeconds }).(pulumi.IntPtrOutput)
 }
 
-// Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` shortens the startup at the cost of peak performance. It can also contain system properties (`-Dname=value`). `-XX:SharedArchiveFile=PATH` names a class data sharing archive, which halves the work of starting a server. With Kafka 3.9.2 and 4.4.0, an update that changes the brokers creates a missing archive in the background.
+// Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` shortens the startup at the cost of peak performance. It can also contain system properties (`-Dname=value`). `-XX:SharedArchiveFile=PATH` replaces the path of the [class archive](docs/changes.md#rolling-restart).
 func (o ClusterKafkaOutput) JvmOptions() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterKafka) *string { return v.JvmOptions }).(pulumi.StringPtrOutput)
 }
@@ -3210,7 +3210,7 @@ func (o ClusterKafkaPtrOutput) HookTimeoutSeconds() pulumi.IntPtrOutput {
 	}).(pulumi.IntPtrOutput)
 }
 
-// Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` shortens the startup at the cost of peak performance. It can also contain system properties (`-Dname=value`). `-XX:SharedArchiveFile=PATH` names a class data sharing archive, which halves the work of starting a server. With Kafka 3.9.2 and 4.4.0, an update that changes the brokers creates a missing archive in the background.
+// Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` shortens the startup at the cost of peak performance. It can also contain system properties (`-Dname=value`). `-XX:SharedArchiveFile=PATH` replaces the path of the [class archive](docs/changes.md#rolling-restart).
 func (o ClusterKafkaPtrOutput) JvmOptions() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *ClusterKafka) *string {
 		if v == nil {

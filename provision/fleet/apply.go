@@ -99,6 +99,9 @@ func (f *Fleet) Apply(ctx context.Context, targets map[string]Target, change Cha
 			return err
 		}
 	}
+	first := len(later)+len(change.Leaving) == 0 && findsNothing(plans)
+	tried, cancel := f.beginTrials(ctx, all, plans, change, !first)
+	defer cancel()
 	if _, err := mayStart(ctx, change.Guard, startsOf(plansOf(plans, slices.Sorted(maps.Keys(plans))))); err != nil {
 		return fmt.Errorf("no changes were made: %w", err)
 	}
@@ -113,17 +116,20 @@ func (f *Fleet) Apply(ctx context.Context, targets map[string]Target, change Cha
 	if err := f.phase(ctx, all, plans, machine.Stage, change); err != nil {
 		return err
 	}
-	if err := f.try(ctx, all, plans, change); err != nil {
+	if err := tried(); err != nil {
 		return err
 	}
 	if err := lockset.Renew(ctx); err != nil {
 		return err
 	}
-	plans, last, err := f.runIntermediateSteps(ctx, targets, reachable, plans, change)
-	if err != nil {
-		return err
+	current, last, err := f.runIntermediateSteps(ctx, targets, reachable, plans, change)
+	if err == nil {
+		err = withEvents(change, last.Text, func() error { return f.switchOver(ctx, all, current, last.Gates, change) })
 	}
-	return withEvents(change, last.Text, func() error { return f.switchOver(ctx, all, plans, last.Gates, change) })
+	if err != nil && first {
+		return f.explainFirstStart(ctx, all, plans, err)
+	}
+	return err
 }
 
 func (f *Fleet) installable(ctx context.Context, t Target, p machine.Plan) error {
@@ -189,22 +195,6 @@ func (f *Fleet) checkConnectivity(ctx context.Context, targets map[string]Target
 			reason.Next += "; if that machine is down, start it; " + ReplacementHint("OLD-NAME")
 		}
 		return &machine.Refusal{Machine: name, Reasons: []machine.Reason{reason}}
-	})
-}
-
-// try checks on every machine that the staged services would start.
-func (f *Fleet) try(ctx context.Context, targets map[string]Target, plans map[string]machine.Plan, change Change) error {
-	if f.SkipTrials {
-		return nil
-	}
-	return f.each(targets, func(name string, t Target) error {
-		warnings, err := machine.Try(ctx, f.Pool.On(t.Host), plans[name])
-		for _, text := range warnings {
-			if change.OnWarning != nil {
-				change.OnWarning(name, text)
-			}
-		}
-		return err
 	})
 }
 

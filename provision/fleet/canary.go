@@ -38,6 +38,15 @@ func attachWitness(ctx context.Context, r *rollout.Rollout, w Canary) {
 		before = func(context.Context, string) error { return nil }
 	}
 	begun := false
+	if checkData := r.CheckData; checkData != nil { // only afterwards, because a new topic can crash a damaged server
+		r.CheckData = func(ctx context.Context, batch []string) error {
+			err := checkData(ctx, batch)
+			if err == nil && !begun {
+				begun = w.Begin(ctx, batch[0])
+			}
+			return err
+		}
+	}
 	r.Before = func(ctx context.Context, name string) error {
 		if err := before(ctx, name); err != nil || begun {
 			return err

@@ -87,7 +87,7 @@ func TestRestart_RelocksEachMachineOfBatchOnce(t *testing.T) {
 		if want := "lock reboot boot lock"; err != nil || a.requests() != want || b.requests() != want {
 			t.Errorf("got %v and the scripts %q and %q, want %q", err, a.requests(), b.requests(), want)
 		}
-		if got, want := strings.Join(gates, ", "), "before a, before b, before a, begin, before a, before b, after a, after b, use, healthy, use"; got != want {
+		if got, want := strings.Join(gates, ", "), "before a, before b, begin, before a, before b, after a, after b, use, healthy, use"; got != want {
 			t.Errorf("gates %q, want %q", got, want)
 		}
 	})

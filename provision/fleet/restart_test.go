@@ -75,10 +75,10 @@ func TestRestart(t *testing.T) {
 		steps        string
 		fails        bool
 	}{
-		{"follows the guard's order and gates", []string{"a", "b"}, "", "", "before b, before b, begin, before b, after b, use, before a, before a, after a, use, healthy, use", "b a", false},
-		{"locks other machines without restarting them", []string{"a"}, "", "", "before a, before a, begin, before a, after a, use, healthy, use", "a", false},
-		{"stops if a server does not recover", []string{"a", "b"}, "b", "", "before b, before b, begin, before b, after b", "b", true},
-		{"stops if the canary loses a record", []string{"a", "b"}, "", "b", "before b, before b, begin, before b, after b, use", "b", true},
+		{"follows the guard's order and gates", []string{"a", "b"}, "", "", "before b, begin, before b, after b, use, before a, before a, after a, use, healthy, use", "b a", false},
+		{"locks other machines without restarting them", []string{"a"}, "", "", "before a, begin, before a, after a, use, healthy, use", "a", false},
+		{"stops if a server does not recover", []string{"a", "b"}, "b", "", "before b, begin, before b, after b", "b", true},
+		{"stops if the canary loses a record", []string{"a", "b"}, "", "b", "before b, begin, before b, after b, use", "b", true},
 		{"waits for cluster health if nothing is pending", nil, "", "", "healthy", "", false},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -30,7 +30,7 @@ func (s Spec) baseState(n Node, free int64) machine.State {
 // brokerState returns the state of a broker's machine. s must be the spec on that node.
 func (s Spec) brokerState(n Node) machine.State {
 	server := n.Layout.ConfigFile("server.properties", s.serverProperties(n).String())
-	server.Live, server.Unread = s.live(n), s.optional()
+	server.Live, server.Unread, server.Tuning = s.live(n), s.optional(), s.tuningLines("\n")
 	logging := s.logging()
 	service := s.unit(n, server.Path, logging.Path)
 	unit := service.File(Unit)
@@ -104,6 +104,9 @@ func (s Spec) optional() (lines []string) {
 	if _, given := s.Config[fetchBackoffKey]; !given && s.Phase() != InZooKeeper {
 		lines = append(lines, fetchBackoffKey+"="+fetchBackoff)
 	}
+	if !s.Plain {
+		lines = append(lines, s.tuningLines("")...)
+	}
 	for _, line := range s.smallClusterSettings() {
 		lines = append(lines, line.key+"="+line.value)
 	}
@@ -163,7 +166,7 @@ func (s Spec) reachControllers(id int32) (addrs []string) {
 }
 
 func (s Spec) unit(n Node, server, logging string) systemd.Service {
-	unit := s.withAllowedURLs().Unit("kafka-server-start.sh", server, logging)
+	unit := s.withAllowedURLs().ServerUnit("kafka-server-start.sh", server, logging)
 	unit.Description = fmt.Sprintf("Kafka broker %d of cluster %s", n.ID, s.Cluster)
 	// Use Wants rather than Requires, so that restarting a co-located service does not stop the broker.
 	if s.Phase() < Migrated {

@@ -14,14 +14,14 @@ import (
 
 func TestEnsureClassArchive(t *testing.T) {
 	for _, c := range []struct{ version, options, path string }{
-		{"3.9.2", "", ""},
-		{"3.9.2", "-XX:+UseSerialGC -XX:TieredStopAtLevel=1", ""},
+		{"3.9.2", "", "/var/cache/weir/kafka-3.9.2.jsa"},
+		{"3.9.2", "-XX:+UseSerialGC -XX:AOTCache=/var/cache/a.aot", ""},
 		{"3.9.2", "-XX:+UseSerialGC -XX:SharedArchiveFile=/var/cache/a.jsa -Xss1m", "/var/cache/a.jsa"},
 		{"4.4.0", "-XX:SharedArchiveFile=/it's", "/it's"},
 		{"0.8.2.1", "-XX:SharedArchiveFile=/var/cache/a.jsa", ""}, // this version has no class list
 	} {
 		s := kafkatest.Spec()
-		s.Version, s.JVMOptions = c.version, c.options
+		s.Version, s.Release.Version, s.JVMOptions = c.version, c.version, c.options
 		m := remotetest.New("m1").On(func(remote.Script) bool { return true }, func(remote.Script, []byte) (remote.Result, error) { return remote.Result{}, nil })
 		if err := s.KeepClasses(t.Context(), m); err != nil {
 			t.Errorf("%+v: %v", c, err)

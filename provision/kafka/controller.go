@@ -97,7 +97,7 @@ func (s Spec) controllerUnit(n Node, config, logging string) systemd.Service {
 	s.JVMOptions = n.JVMOptions
 	c := s.withAllowedURLs()
 	c.Heap, c.Layout = n.Heap, n.Layout
-	unit := c.Unit("kafka-server-start.sh", config, logging)
+	unit := c.ServerUnit("kafka-server-start.sh", config, logging)
 	unit.Description = fmt.Sprintf("Kafka controller %d of cluster %s", n.ID, s.Cluster)
 	if s.Phase() <= Migrated {
 		unit.After, unit.Wants = n.After, n.After

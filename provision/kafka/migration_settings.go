@@ -42,7 +42,7 @@ func (s Spec) sessionSettings() []setting {
 // wait for the followers. Combined-mode brokers keep the setting until their next restart; see [Spec.optional].
 func (s Spec) fetchBackoffSettings() []setting {
 	_, given := s.Config[fetchBackoffKey]
-	if p := s.Phase(); given || p == InZooKeeper || p == InKRaft || s.HasDedicated() {
+	if p := s.Phase(); given || s.tuning() != nil || p == InZooKeeper || p == InKRaft || s.HasDedicated() {
 		return nil
 	}
 	return []setting{{key: fetchBackoffKey, value: fetchBackoff, note: "by default 1000; replicas follow a new leader sooner"}}

@@ -1,16 +1,11 @@
 package kafka
 
 import (
-	"bytes"
-	"context"
-	"embed"
 	"fmt"
-	"regexp"
 	"slices"
 	"sync"
 
 	"weir/provision/release"
-	"weir/provision/remote"
 )
 
 //go:generate go run ./generate
@@ -96,35 +91,4 @@ func withPrograms(l release.Lock) (release.Lock, error) {
 		return release.Lock{}, fmt.Errorf("release %s: %w", l, err)
 	}
 	return l, nil
-}
-
-// classLists holds, for some series, the classes that the servers load at startup. To regenerate a list, add
-// -XX:DumpLoadedClassList=FILE to the JVM options of every kind of server in that version: a broker and a
-// controller in each mode and during a migration, and a ZooKeeper server. Merge the files, strip comments, IDs
-// and duplicates, and write the result to classes/SERIES.gz.
-//
-//go:embed classes/*.gz
-var classLists embed.FS
-
-// archivePattern matches the JVM option that names a class data sharing archive. The JVM memory-maps the
-// archive instead of loading and verifying each class.
-var archivePattern = regexp.MustCompile(`(?:^|\s)-XX:SharedArchiveFile=(/\S+)`)
-
-// ArchiveOption returns the brokers' -XX:SharedArchiveFile option with a leading space, or "" if it is not set.
-func (s Spec) ArchiveOption() string { return archivePattern.FindString(" " + s.JVMOptions) }
-
-//go:embed archive.sh
-var archiveScript string
-
-// KeepClasses builds the class data sharing archive named in the JVM options if the machine does not
-// have it. The archive halves a server's startup time.
-func (s Spec) KeepClasses(ctx context.Context, m remote.Runner) error {
-	named := archivePattern.FindStringSubmatch(s.JVMOptions)
-	list, err := classLists.ReadFile("classes/" + s.version().Series + ".gz")
-	if named == nil || err != nil { // the option is unset, or this version has no class list
-		return nil
-	}
-	text := fmt.Sprintf("archive=%s\nlink=%s\n%s", remote.Quote(named[1]), remote.Quote(s.Release.Link()), archiveScript)
-	_, err = m.Run(ctx, remote.Script{Step: "build the Java class data sharing archive", Text: text, Root: true, Stdin: bytes.NewReader(list)})
-	return err
 }

@@ -20,7 +20,7 @@ func (s Spec) serverProperties(n Node) properties.File {
 		file = append(file,
 			s.section("What a cluster needs today: copies, and no loss of what was acknowledged.", append(s.durability(), s.smallClusterSettings()...)),
 			s.section("How long data is kept, said rather than implied.", retention()),
-			s.section("How a broker stops, starts and is missed.", liveness()))
+			s.section("How a broker stops, starts and is missed.", append(liveness(), s.tuning()...)))
 	}
 	return file.Override(s.config())
 }

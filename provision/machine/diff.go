@@ -32,6 +32,7 @@ func Diff(name string, want State, is Observed) Plan {
 	d.services()
 	d.manifest()
 	p := Plan{Machine: name, Steps: d.steps, desired: want, formers: d.owned().Formers}
+	p.bare = is.hasNothingOf(want)
 	if old.hasOtherName(want.Machine) {
 		p.Was = old.Machine
 	}

@@ -31,7 +31,7 @@ func (d Difference) OnlyCertificate() bool { return d.onlyCertificate }
 const diffLimit = 16 << 10
 
 // Drift lists the differences between a machine and the state last applied to it, in the order of the plan that
-// would repair them. It is empty if that plan is empty.
+// would repair them. It is empty if that plan is empty, or only adds [File.Tuning].
 func Drift(want State, is Observed) []Difference {
 	want.Files = slices.DeleteFunc(slices.Clone(want.Files), func(f File) bool { return is.canWaitFor(f, want.Component) })
 	d := drift{want: want, is: is}

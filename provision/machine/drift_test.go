@@ -55,3 +55,24 @@ func TestObserve_FindsReaders(t *testing.T) {
 		t.Errorf("got %q, %v; want only the installed program", o.Readers, err)
 	}
 }
+
+func TestTuning_CausesNeitherDriftNorRestart(t *testing.T) {
+	const path = "/etc/weir/kafka/server.properties"
+	with := func(lines string) State {
+		s := broker()
+		f := &s.Files[slices.IndexFunc(s.Files, func(f File) bool { return f.Path == path })]
+		f.Content, f.Tuning = f.Content+lines, []string{"quick=1\n"}
+		return s
+	}
+	for installed, differs := range map[string]bool{"": false, "quick=2\n": true, "other=1\n": true} {
+		want, is := with("quick=1\n"), settled(with(installed))
+		if got := Drift(want, is); len(got) > 0 != differs {
+			t.Errorf("with %q: got %+v, want drift: %t", installed, got, differs)
+		}
+		p := Diff("weir-1", want, is)
+		writes := slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Target == path })
+		if !writes || p.Interrupts() != differs {
+			t.Errorf("with %q: got %v, want the file to be written, with a restart: %t", installed, p.Steps, differs)
+		}
+	}
+}

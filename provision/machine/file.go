@@ -29,6 +29,9 @@ type File struct {
 	// Unread lists keys, or exact key=value lines, of a properties file that have no effect on any service.
 	// Changing them never causes a restart.
 	Unread []string
+	// Tuning lists passages of Content that only make a service faster, and that earlier versions did not write. A
+	// file without them is not drift, and gets them without a restart.
+	Tuning []string
 	// Fixed lists settings in a properties or unit file that cannot be changed with a rolling restart.
 	Fixed []Fixed
 	// Once marks a file that is created if it is missing but never overwritten.
@@ -39,6 +42,15 @@ type File struct {
 	// ReadBy is the path of the only program that reads the file, if a machine need not have that program. Until
 	// weir has installed the file, it counts as drift only if the program exists and the file does not.
 	ReadBy string
+}
+
+// lacksOnlyTuning reports whether a file on the machine is f without its [File.Tuning].
+func (f File) lacksOnlyTuning(is ObservedFile) bool {
+	untuned := f.Content
+	for _, passage := range f.Tuning {
+		untuned = strings.Replace(untuned, passage, "", 1)
+	}
+	return len(f.Tuning) > 0 && is.SHA256 == Digest(untuned)
 }
 
 // Directory is a managed directory with its owner and mode.
@@ -259,7 +271,7 @@ func (d *differ) links() {
 func (d *drift) file(f File) {
 	is, ok := d.is.Files[f.Path]
 	d.entry("file", f.Path, is.Entry, ok, is.regular(), ownership(f.Owner, f.Group, f.Mode))
-	if !ok || !is.regular() || f.Once || is.SHA256 == Digest(f.Content) {
+	if !ok || !is.regular() || f.Once || is.SHA256 == Digest(f.Content) || f.lacksOnlyTuning(is) {
 		return
 	}
 	switch {

@@ -20,6 +20,8 @@ type Plan struct {
 	desired State
 	// formers lists the previous owners of adopted data directories.
 	formers []Former
+	// bare is the result of [Plan.FindsNothing].
+	bare bool
 }
 
 // Phase determines when a step can run.

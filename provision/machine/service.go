@@ -455,6 +455,9 @@ func (d *differ) started(f File) time.Time {
 
 // live reports whether the changes to f affect only dynamically updatable or unused settings.
 func live(f File, is ObservedFile) bool {
+	if f.lacksOnlyTuning(is) {
+		return true
+	}
 	if len(f.Live)+len(f.Unread) == 0 || !is.Known || is.Kind != "regular file" {
 		return false
 	}

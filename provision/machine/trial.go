@@ -55,36 +55,67 @@ type TrialError struct {
 }
 
 func (e *TrialError) Error() string {
-	why := e.Err.Error()
+	return fmt.Sprintf("machine %s: %s: %s", e.Machine, TrialFailed, e.Reason())
+}
+
+// Reason returns the output of the failed check.
+func (e *TrialError) Reason() string {
 	if failed, ok := errors.AsType[*remote.CommandError](e.Err); ok && strings.TrimSpace(failed.Stderr) != "" {
-		why = strings.TrimSpace(failed.Stderr)
+		return strings.TrimSpace(failed.Stderr)
 	}
-	return fmt.Sprintf("machine %s: %s: %s", e.Machine, TrialFailed, why)
+	return e.Err.Error()
 }
 
 func (e *TrialError) Unwrap() error { return e.Err }
 
-// Try runs the plan's precheck, and tries the services that the plan starts with new files. The plan's stage must be
-// done. It stops nothing, and returns the precheck's warnings. The error is a *TrialError if a service would not start.
-func Try(ctx context.Context, r remote.Runner, p Plan) (warnings []string, err error) {
+// Check runs the plan's precheck, and returns its warnings. The plan's stage must be done. The error is a *TrialError
+// if the precheck refuses the plan.
+func Check(ctx context.Context, r remote.Runner, p Plan) (warnings []string, err error) {
 	precheck, err := precheckScript(p)
-	if err == nil && precheck.Text != "" { // first, because its errors are more specific
-		var res remote.Result
-		res, err = r.Run(ctx, precheck)
-		for line := range strings.Lines(string(res.Stdout)) {
-			if warning, ok := strings.CutPrefix(line, "warning: "); ok {
-				warnings = append(warnings, remote.Plain(strings.TrimSpace(warning)))
-			}
+	if err != nil || precheck.Text == "" {
+		return nil, err
+	}
+	res, err := r.Run(ctx, precheck)
+	for line := range strings.Lines(string(res.Stdout)) {
+		if warning, ok := strings.CutPrefix(line, "warning: "); ok {
+			warnings = append(warnings, remote.Plain(strings.TrimSpace(warning)))
 		}
 	}
-	if text := tryScript(p); err == nil && text != "" {
-		_, err = r.Run(ctx, remote.Script{Step: "try", Text: text, Root: true})
+	return warnings, p.trialError(ctx, err)
+}
+
+// Try tries the services that the plan starts with new files. It stops nothing, and belongs after [Check], whose errors
+// are more specific. The error is a *TrialError if a service would not start.
+func Try(ctx context.Context, r remote.Runner, p Plan) error {
+	text := tryScript(p)
+	if text == "" {
+		return nil
 	}
-	// An interrupted trial does not show that the files are invalid.
+	_, err := r.Run(ctx, remote.Script{Step: "try", Text: text, Root: true})
+	return p.trialError(ctx, err)
+}
+
+// trialError leaves the error of an interrupted script unchanged, because it does not show that the files are invalid.
+func (p Plan) trialError(ctx context.Context, err error) error {
 	if ended, ok := errors.AsType[*remote.CommandError](err); ok && ended.ExitCode >= 0 && ctx.Err() == nil {
-		return warnings, &TrialError{Machine: p.Machine, Err: err}
+		return &TrialError{Machine: p.Machine, Err: err}
 	}
-	return warnings, err
+	return err
+}
+
+// FindsNothing reports whether the machine has none of the services and data directories that the plan installs.
+func (p Plan) FindsNothing() bool { return p.bare }
+
+// hasNothingOf reports whether the machine has neither the component, nor any of its units or data directories.
+func (o Observed) hasNothingOf(want State) bool {
+	_, installed := o.Manifests[want.Component]
+	hasData := func(d Directory) bool {
+		_, exists := o.Directories[d.Path]
+		return d.Data && exists
+	}
+	hasService := func(v Service) bool { return v.Takeover != nil || o.Services[v.Unit].Load == "loaded" }
+	used := slices.ContainsFunc(want.Directories, hasData) || slices.ContainsFunc(want.Services, hasService)
+	return !installed && !used
 }
 
 // tryFunctions are the shell functions that run a temporary unit for the trial. A trial that times out counts

@@ -117,18 +117,36 @@ func TestTry_CutOffIsNotTrialError(t *testing.T) {
 			return remote.Result{}, &remote.CommandError{Machine: "weir-1", Step: "try", ExitCode: 143, Err: context.Canceled}
 		}, false},
 	} {
-		_, err := Try(ctx, remotetest.New("weir-1").On(remotetest.Any(), c.answer), plan)
+		err := Try(ctx, remotetest.New("weir-1").On(remotetest.Any(), c.answer), plan)
 		if _, refused := errors.AsType[*TrialError](err); err == nil || refused != c.refused {
 			t.Errorf("%s: got %v; want a refusal: %t", c.name, err, c.refused)
 		}
 	}
 }
 
-func TestTry_ReturnsPrecheckWarnings(t *testing.T) {
+func TestCheck_ReturnsWarnings(t *testing.T) {
 	want := brokerWithTrial()
 	want.Precheck = &Precheck{Script: "true\n"}
 	r := remotetest.New("weir-1").On(remotetest.Any(), remotetest.Stdout("noise\nwarning: not checked\n"))
-	if got, err := Try(t.Context(), r, Diff("weir-1", want, Observed{})); err != nil || !slices.Equal(got, []string{"not checked"}) {
+	if got, err := Check(t.Context(), r, Diff("weir-1", want, Observed{})); err != nil || !slices.Equal(got, []string{"not checked"}) {
 		t.Errorf("got %q and %v, want one warning", got, err)
+	}
+}
+
+func TestPlan_FindsNothingOnlyOnBareMachine(t *testing.T) {
+	want := brokerWithTrial()
+	installed := settled(want)
+	for name, c := range map[string]struct {
+		is   Observed
+		bare bool
+	}{
+		"nothing":  {Observed{}, true},
+		"manifest": {Observed{Manifests: installed.Manifests}, false},
+		"data":     {Observed{Directories: installed.Directories}, false},
+		"service":  {Observed{Services: installed.Services}, false},
+	} {
+		if got := Diff("weir-1", want, c.is).FindsNothing(); got != c.bare {
+			t.Errorf("%s: got %t, want %t", name, got, c.bare)
+		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 
 	"weir/provision/message/hint"
 	"weir/provision/remote"
@@ -36,10 +37,17 @@ type comparison struct {
 }
 
 // compare reads the members' trees. Clients may write concurrently.
-func compare(ctx context.Context, servers []server) (c comparison, err error) {
-	if c.members, err = readMemories(ctx, servers, nil); err != nil {
-		return c, err
+func compare(ctx context.Context, servers []server) (comparison, error) {
+	members, err := readMemories(ctx, servers, nil)
+	if err != nil {
+		return comparison{}, err
 	}
+	return compareMemories(ctx, servers, members)
+}
+
+// compareMemories is like compare for trees that have been read.
+func compareMemories(ctx context.Context, servers []server, members []memory) (c comparison, _ error) {
+	c.members = members
 	c.paths, c.countsDiffer = differingPaths(c.members), countsDiffer(c.members)
 	for i := 0; i < confirmations && c.differs(); i++ {
 		again, err := readMemories(ctx, servers, append([]string{"/"}, c.paths...))
@@ -67,14 +75,45 @@ func readMemories(ctx context.Context, servers []server, paths []string) ([]memo
 		t, err := s.read(ctx, paths)
 		return memory{tree: t}, err
 	})
-	for attempt := 0; cmp.Or(errs...) == nil && attempt < countAttempts && (attempt == 0 || !atSameZxID(all)); attempt++ {
-		var statuses []Status
-		statuses, errs = parallel.Try(servers, func(s server) (Status, error) { return s.status(ctx) })
+	if err := cmp.Or(errs...); err != nil {
+		return all, err
+	}
+	return all, readStatuses(ctx, servers, all)
+}
+
+// readStatuses sets the members' statuses, if possible at the same zxid.
+func readStatuses(ctx context.Context, servers []server, all []memory) error {
+	for range countAttempts {
+		statuses, errs := parallel.Try(servers, func(s server) (Status, error) { return s.status(ctx) })
 		for i := range all {
 			all[i].status = statuses[i]
 		}
+		if err := cmp.Or(errs...); err != nil || atSameZxID(all) {
+			return err
+		}
 	}
-	return all, cmp.Or(errs...)
+	return nil
+}
+
+// readServing returns a member's memory, or nil if it does not serve. It requests the status during the read.
+func (s server) readServing(ctx context.Context) (*memory, error) {
+	reading, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var m memory
+	var down error
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		if m.status, down = s.status(ctx); down != nil {
+			cancel()
+		}
+	})
+	t, err := s.read(reading, nil)
+	wg.Wait()
+	if down != nil {
+		return nil, nil
+	}
+	m.tree = t
+	return &m, err
 }
 
 func atSameZxID(all []memory) bool {
@@ -147,13 +186,24 @@ var ErrDiverged = errors.New("the ZooKeeper members have diverged")
 func CheckAgreement(ctx context.Context, dialer remote.Dialer, addresses []string) error {
 	var servers []server
 	var names []string
-	_, errs := parallel.Try(addresses, func(address string) (Status, error) { return server{address, dialer}.status(ctx) })
+	var members []memory
+	found, errs := parallel.Try(addresses, func(address string) (*memory, error) {
+		return server{address, dialer}.readServing(ctx)
+	})
 	for i, address := range addresses {
-		if errs[i] == nil {
+		if found[i] != nil {
 			servers, names = append(servers, server{address, dialer}), append(names, address)
+			members = append(members, *found[i])
 		}
 	}
-	c, err := compare(ctx, servers)
+	err := cmp.Or(errs...)
+	if err == nil && !atSameZxID(members) {
+		err = readStatuses(ctx, servers, members)
+	}
+	if err != nil {
+		return err
+	}
+	c, err := compareMemories(ctx, servers, members)
 	if err != nil {
 		return err
 	}

@@ -94,7 +94,7 @@ func (s Spec) reach(m Member) []string {
 }
 
 func (s Spec) unit(m Member, config, logging string) systemd.Service {
-	unit := s.Unit("zookeeper-server-start.sh", config, logging)
+	unit := s.ServerUnit("zookeeper-server-start.sh", config, logging)
 	unit.Description = fmt.Sprintf("ZooKeeper member %d of cluster %s", m.ID, s.Cluster)
 	unit.OpenFiles, unit.StopTimeout = OpenFiles, stopTimeout
 	return unit

@@ -56,7 +56,7 @@ func TestConfig_MatchesComparedCluster(t *testing.T) {
 		}
 	}
 	for mode, version := range map[kafka.Mode]string{kafka.KRaft: kafka.Newest, kafka.ZooKeeper: kafka.DefaultVersion} {
-		r := roll{site: &site{cluster: c}, version: version, mode: mode, installed: setup{settings: draftedSettings}}
+		r := roll{site: &site{cluster: c}, version: version, mode: mode, installed: setup{settings: kafkaDefaults}}
 		_, section, _ := strings.Cut(r.stackFile(), "  weir:cluster:\n")
 		is, err := program.Parse(program.Source{Stack: "bench", Root: t.TempDir(), Cluster: []byte(section), Exists: func(string) bool { return true }})
 		if err != nil {

@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	// draftedSettings are the settings for rolling restarts that `ops init` writes into a new stack file.
-	draftedSettings = "replica.fetch.backoff.ms: 50, replica.fetch.wait.max.ms: 100"
+	// kafkaDefaults undoes the settings with which weir shortens the pauses of a restart.
+	kafkaDefaults = "replica.fetch.backoff.ms: 1000, replica.fetch.wait.max.ms: 500"
 	// pauseTarget is the target upper bound for the ratio of the producer's latencies with weir to those with Ansible.
 	pauseTarget = 0.5
 	// rollTail extends the measurement beyond a tool's exit, because its last election can still delay records.
@@ -72,11 +72,10 @@ func (l *lab) measureRolls(ctx context.Context, version string, mode kafka.Mode)
 	defer r.close()
 	ours, baseline := newContestant("weir", (*roll).weir), newContestant("baseline weir", (*roll).weir)
 	theirs, theirsTuned := newContestant("Ansible", (*roll).ansible), newContestant("Ansible with weir's settings", (*roll).ansible)
-	defaults, tuned := setup{checkout: "."}, setup{".", draftedSettings}
+	defaults, tuned := setup{".", kafkaDefaults}, setup{checkout: "."}
 	var heats []heat
 	if checkout := os.Getenv(baselineVariable); checkout != "" {
-		defaults.checkout = checkout
-		heats = append(heats, heat{defaults, baseline})
+		heats = append(heats, heat{setup{checkout: checkout}, baseline})
 		ours.took.atMost(1, baseline.took)
 	}
 	if r.site.rival != nil {

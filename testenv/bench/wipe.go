@@ -33,8 +33,9 @@ apt-get install -y -qq --no-install-recommends python3 python3-apt`
 const pythonTimeout = 5 * time.Minute
 
 // wipeScript removes everything that was installed on a machine. It kills running services, because their data
-// is not needed.
-const wipeScript = `for unit in $(cd /etc/systemd/system && ls -d weir-*.service 2>/dev/null); do
+// is not needed. It first waits for the lock of a class archive that is being built, which the next start needs.
+const wipeScript = `[ ! -d ` + testenv.SharedDir + ` ] || flock --timeout 900 ` + testenv.SharedDir + ` true
+for unit in $(cd /etc/systemd/system && ls -d weir-*.service 2>/dev/null); do
   systemctl disable --quiet "$unit" 2>/dev/null || true
   systemctl kill --signal KILL "$unit" 2>/dev/null || true
   systemctl stop "$unit" 2>/dev/null || true

@@ -348,9 +348,8 @@ type Kafka struct {
 	Heap string `yaml:"heap" number:"text"`
 	// JVMOptions replaces the start script's garbage collector and compiler settings. For example,
 	// `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` shortens the startup at the cost of peak performance. It
-	// can also contain system properties (`-Dname=value`). `-XX:SharedArchiveFile=PATH` names a class data
-	// sharing archive, which halves the work of starting a server. With Kafka 3.9.2 and 4.4.0, an `ops up` that
-	// changes the brokers creates a missing archive in the background. Optional.
+	// can also contain system properties (`-Dname=value`). `-XX:SharedArchiveFile=PATH` replaces the path of the
+	// [class archive](../changes.md#rolling-restart). Optional.
 	JVMOptions string `yaml:"jvmOptions"`
 	// User is the system user that runs the brokers. A user that you name here is created if it does not exist,
 	// with the home directory /home/USER. Defaults to a dedicated user named `weir-kafka`.

@@ -190,15 +190,10 @@ config:
 {{- end}}
 {{- end -}}
 {{define "small" -}}
-log.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 3, transaction.state.log.num.partitions: 3, replica.fetch.backoff.ms: 50, replica.fetch.wait.max.ms: 100
+log.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 3, transaction.state.log.num.partitions: 3
 {{- end -}}
 {{define "tuning" -}}
-{{if .}}
-      config:
-        # Followers fetch from a new leader sooner, which shortens the write pauses of a restart.
-        replica.fetch.backoff.ms: 50
-        replica.fetch.wait.max.ms: 100
-{{- else}}
+{{if not .}}
       # Tuned for low memory use and fast startup. Remove jvmOptions before benchmarking.
       heap: 512m
       config: {{"{"}}{{template "small"}}{{"}"}}

@@ -33,6 +33,7 @@ const maxPeriods = 3
 // beforeBatch runs the steps that precede a batch's Before gates. A machine that must go first waits for no leaders, earlier
 // hooks or healthy period, because its switch may be a repair.
 func (r *run) beforeBatch(ctx context.Context, planned Batch, pending []string) error {
+	r.healthyAt = time.Time{}
 	turn := planned[0]
 	paced := slices.Contains(r.Pacing.Machines, turn.Machine) && !turn.Down
 	restores := r.RestoreLeaders != nil && !r.restored && !turn.First
@@ -44,6 +45,9 @@ func (r *run) beforeBatch(ctx context.Context, planned Batch, pending []string) 
 	}
 	check := func(ctx context.Context) error { return checkEach(ctx, planned.Machines(), r.Check) }
 	err := r.awaitTurn(ctx, turn, pending, check)
+	if err == nil && !resumes && !waits && !hooks {
+		r.healthyAt = time.Now()
+	}
 	if err == nil && restores {
 		err = r.restoreLeaders(ctx, planned.Machines())
 	}

@@ -252,6 +252,8 @@ type run struct {
 	// checked is the batch for which CheckData last passed.
 	checked   []string
 	checkedAt time.Time
+	// healthyAt is when Check passed for the next batch, unless that has been used.
+	healthyAt time.Time
 	// renewals is the last result of [lockset.Renewals].
 	renewals int
 
@@ -334,14 +336,20 @@ func (r *run) awaitNext(ctx context.Context, pending []string) ([]string, error)
 // maxDataAge is how long the result of CheckData counts. It allows for the actions that precede a stop, such as a change of the voters.
 const maxDataAge = 30 * time.Second
 
+// maxCheckAge is how long a passed Check lets CheckData begin. It allows for finding that the leaders are in place.
+const maxCheckAge = time.Second
+
 // checkData runs the expensive check only once the cheap one has passed.
 func (r *run) checkData(ctx context.Context, batch []string) error {
 	if r.CheckData == nil || slices.Equal(batch, r.checked) && time.Since(r.checkedAt) < maxDataAge {
 		return nil
 	}
-	if err := checkEach(ctx, batch, r.Check); err != nil {
-		return err
+	if time.Since(r.healthyAt) > maxCheckAge {
+		if err := checkEach(ctx, batch, r.Check); err != nil {
+			return err
+		}
 	}
+	r.healthyAt = time.Time{}
 	if err := r.CheckData(ctx, batch); err != nil {
 		return err
 	}

@@ -213,22 +213,19 @@ func (a *Admin) PingBroker(ctx context.Context, id int32) error {
 		return a.pingLegacy(ctx, id)
 	}
 	return a.do(ctx, fmt.Sprintf("contacting broker %d", id), func(client sarama.Client, admin sarama.ClusterAdmin) error {
-		// Discard connections that may predate a restart.
-		if err := client.RefreshBrokers(a.bootstrap); err != nil {
-			return err
-		}
-		if err := refresh(client); err != nil {
-			return err
-		}
-		broker, err := client.Broker(id)
+		known, err := find(client, id)
 		if err != nil {
 			return err
 		}
-		resp, err := broker.GetMetadata(sarama.NewMetadataRequest(a.access.Version, nil))
-		if err != nil {
-			return err
-		}
-		return checkMetadataLoaded(broker, admin, resp)
+		// The client's own connection may predate a restart.
+		_, err = adminapi.WithConn(ctx, a.config(ctx), known.Addr(), func(b *sarama.Broker) (any, error) {
+			resp, err := b.GetMetadata(sarama.NewMetadataRequest(a.access.Version, nil))
+			if err != nil {
+				return nil, err
+			}
+			return nil, checkMetadataLoaded(b, admin, resp)
+		})
+		return err
 	})
 }
 

@@ -232,21 +232,21 @@ func (f *Fake) describeConfigs(b kafka.Broker, asked kmsg.DescribeConfigsRequest
 // Machine returns one of the cluster's machines.
 func (f *Fake) Machine(name string) remote.Runner {
 	return remotetest.New(name).On(func(remote.Script) bool { return true }, func(s remote.Script, _ []byte) (remote.Result, error) {
-		step, id, dir := s.Step, int32(-1), f.Running.Layout.DataDir
+		label, id, dir := name, int32(-1), f.Running.Layout.DataDir
 		for _, b := range f.Running.Brokers {
 			if b.Machine == name {
 				id = b.ID
 			}
 		}
 		if controllerDir := f.Running.ControllerLayout().DataDir; s.Step == "inspect the node" && strings.Contains(s.Text, controllerDir) {
-			step, id, dir = "inspect the controller", kafka.ControllerID(id), controllerDir
+			label, id, dir = name+"/controller", kafka.ControllerID(id), controllerDir
 			for _, c := range f.Running.Controllers {
 				if c.Machine == name {
 					id = c.ID
 				}
 			}
 		}
-		f.add(step, name)
+		f.add(s.Step, label)
 		return remote.Result{Stdout: []byte(f.output(s.Step, name, dir, id))}, nil
 	})
 }

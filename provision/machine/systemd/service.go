@@ -58,6 +58,8 @@ type Service struct {
 	// JVM is true if the program is a JVM, which exits with code 143 on SIGTERM and needs writable executable
 	// memory for its JIT compiler.
 	JVM bool
+	// tuning is the unit file's [machine.File.Tuning].
+	tuning []string
 }
 
 // PeersKey is the unit file setting that lists [Service.Peers]. systemd applies changes to it without
@@ -86,7 +88,10 @@ type Variable struct{ Name, Value string }
 
 // File returns the unit file as an entry for a machine's desired state.
 func (s Service) File(unit string) machine.File {
-	return machine.File{Path: machine.UnitDir + "/" + unit, Owner: "root", Group: "root", Mode: 0o644, Content: s.String()}
+	return machine.File{
+		Path: machine.UnitDir + "/" + unit, Owner: "root", Group: "root", Mode: 0o644,
+		Content: s.String(), Tuning: s.tuning,
+	}
 }
 
 // String returns the content of the unit file.
@@ -227,6 +232,16 @@ func JVMVariables(heap, options, tempDir, logDir, log4j string) []Variable {
 // follow it. They are not put in optionsVariable, because setting that variable disables the script's default
 // options.
 const lastBuiltinOption = " -XX:+ExitOnOutOfMemoryError"
+
+// TuneJVM adds options, each after a space, to an environment from [JVMVariables]. They cause no restart.
+func (s *Service) TuneJVM(options string) {
+	for i, v := range s.Environment {
+		if v.Name == commonVariable {
+			s.Environment[i].Value = strings.Replace(v.Value, lastBuiltinOption, options+lastBuiltinOption, 1)
+		}
+	}
+	s.tuning = append(s.tuning, options)
+}
 
 // splitProperties separates the system properties (-D) in options from the rest. Each property is preceded by a
 // space.

@@ -23,6 +23,8 @@ const (
 	sessionTimeout = 10 * time.Second
 	// operationTimeout limits [Run], because the library would retry connecting forever.
 	operationTimeout = 8 * time.Second
+	// closeWait is enough for a nearby server to confirm the end of a session.
+	closeWait = 10 * time.Millisecond
 	// maxInFlight is well below the 1,000 outstanding requests at which a server throttles its clients.
 	maxInFlight = 256
 )
@@ -30,7 +32,6 @@ const (
 // Run runs op in a new session with one of the servers, which are host:port addresses.
 func Run(ctx context.Context, dialer remote.Dialer, servers []string, op func(*zk.Conn) error) error {
 	ctx, cancel := timeout.LimitTo(ctx, operationTimeout, "the ensemble did not respond within")
-	defer cancel()
 	conn, _, err := zk.Connect(servers, sessionTimeout, zk.WithLogger(silentLog{}), zk.WithLogInfo(false), zk.WithHostProvider(&unresolved{}),
 		zk.WithDialer(func(network, address string, limit time.Duration) (net.Conn, error) {
 			if len(servers) == 1 { // there is no other server to try
@@ -45,9 +46,10 @@ func Run(ctx context.Context, dialer remote.Dialer, servers []string, op func(*z
 			return conn, err
 		}))
 	if err != nil {
+		cancel()
 		return fmt.Errorf("zookeeper %s: %w", strings.Join(servers, ","), err)
 	}
-	defer conn.Close()
+	defer closeSession(conn, cancel)
 	done := make(chan error, 1)
 	go func() { done <- op(conn) }()
 	select {
@@ -61,6 +63,21 @@ func Run(ctx context.Context, dialer remote.Dialer, servers []string, op func(*z
 		return fmt.Errorf("zookeeper %s: %w", strings.Join(servers, ","), err)
 	}
 	return nil
+}
+
+// closeSession saves the round trip to a distant server. If the process exits first, the session expires, which is
+// harmless because it owns no znode.
+func closeSession(conn *zk.Conn, disconnect func()) {
+	closed := make(chan struct{})
+	go func() {
+		defer close(closed)
+		defer disconnect()
+		conn.Close()
+	}()
+	select {
+	case <-closed:
+	case <-time.After(closeWait):
+	}
 }
 
 // Pipeline returns the result of read for each name, in order. It overlaps the requests, and stops at the first error.

@@ -13,6 +13,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"weir/provision/kafka/client/adminapi"
+	"weir/provision/remote/parallel"
 )
 
 // settingsNode is the content of a znode under /config.
@@ -29,12 +30,17 @@ func (r Registry) BrokerSettings(ctx context.Context) (map[string]map[string]str
 	all := map[string]map[string]string{}
 	return all, r.WithSession(ctx, func(conn *zk.Conn) error {
 		names, err := r.children(conn, "config", "brokers")
-		for _, name := range names {
-			var node settingsNode
-			err = errors.Join(err, r.Read(conn, &node, "config", "brokers", name))
-			all[strings.TrimPrefix(name, allBrokers)] = node.Config
+		if err != nil {
+			return err
 		}
-		return err
+		nodes, errs := parallel.Try(names, func(name string) (node settingsNode, err error) {
+			err = r.Read(conn, &node, "config", "brokers", name)
+			return node, err
+		})
+		for i, name := range names {
+			all[strings.TrimPrefix(name, allBrokers)] = nodes[i].Config
+		}
+		return errors.Join(errs...)
 	})
 }
 

@@ -166,7 +166,7 @@ func (h *host) verify() (installed, rejected string) {
 // precheck returns why an up with the current spec is refused, or "".
 func (h *host) precheck() string {
 	h.Helper()
-	_, err := machine.Try(h.Context(), h.runner(), machine.Diff("m1", h.state(), machine.Observed{}))
+	_, err := machine.Check(h.Context(), h.runner(), machine.Diff("m1", h.state(), machine.Observed{}))
 	if refused, is := errors.AsType[*machine.TrialError](err); is {
 		return refused.Error()
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"sync"
 
 	"weir/provision/kafka"
 	"weir/provision/kafka/client/adminapi"
@@ -63,9 +64,12 @@ func ReadCordons(ctx context.Context, admin *cluster.Admin, v *cluster.View) err
 	if !admin.Version().Features.Has(kafka.CordonedLogDirs) {
 		return nil
 	}
+	var reading sync.WaitGroup
+	reading.Go(func() { admin.ReadCordons(ctx, v) })
 	levels, err := admin.FinalizedLevels(ctx)
-	if v.Cordons = nil; levels[kafka.MetadataVersion] >= kafka.CordonLevel {
-		admin.ReadCordons(ctx, v)
+	reading.Wait()
+	if levels[kafka.MetadataVersion] < kafka.CordonLevel {
+		v.Cordons = nil
 	}
 	return err
 }

@@ -81,25 +81,26 @@ func (m Migration) statuses(ctx context.Context) (machineStatuses, error) {
 
 func readStatuses(ctx context.Context, s kafka.Spec, ids map[string]int32, disks map[string]storage.Disk) (machineStatuses, error) {
 	names := slices.Sorted(maps.Keys(ids))
-	brokers, errs := parallel.Try(names, func(name string) (storage.Observation, error) {
-		return disks[name].Observe(ctx, ids[name])
-	})
-	var reached []int
-	for i, err := range errs {
-		if err == nil {
-			reached = append(reached, i)
+	statuses, errs := parallel.Try(names, func(name string) (machineStatus, error) {
+		var broker, controller storage.Observation
+		observeBroker := func() (err error) {
+			broker, err = disks[name].Observe(ctx, ids[name])
+			return err
 		}
-	}
-	controllers, failed := parallel.Try(reached, func(i int) (storage.Observation, error) {
-		return storage.ControllerDisk(s, disks[names[i]].Machine).Observe(ctx, kafka.ControllerID(brokers[i].ID))
+		observeController := func() (err error) {
+			controller, err = storage.ControllerDisk(s, disks[name].Machine).Observe(ctx, kafka.ControllerID(ids[name]))
+			return err
+		}
+		err := parallel.Do(observeBroker, observeController)
+		return statusOf(broker, controller, slices.Contains(s.BrokerOnly(), name)), err
 	})
 	found := machineStatuses{}
-	for j, i := range reached {
-		if failed[j] == nil {
-			found[names[i]] = statusOf(brokers[i], controllers[j], slices.Contains(s.BrokerOnly(), names[i]))
+	for i, name := range names {
+		if errs[i] == nil {
+			found[name] = statuses[i]
 		}
 	}
-	return found, errors.Join(slices.Concat(errs, failed)...)
+	return found, errors.Join(errs...)
 }
 
 // Phases returns the migration phase of each reachable declared machine, based on its files. The brokers' IDs and

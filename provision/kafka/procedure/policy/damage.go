@@ -9,6 +9,7 @@ import (
 	"weir/provision/fleet/rollout"
 	"weir/provision/kafka/procedure/restartgate"
 	"weir/provision/kafka/procedure/safety"
+	"weir/provision/remote/parallel"
 )
 
 // decidedAhead asks for the decision on all restarts before anything changes, so that a refusal is part of the plan.
@@ -19,9 +20,19 @@ type decidedAhead struct {
 
 // MayStart leaves the decision to the gates if the change first starts a stopped broker, which a remedy may require, or if no broker responds.
 func (g decidedAhead) MayStart(ctx context.Context, starts []rollout.Start) (later []string, err error) {
-	if later, err = g.Guard.MayStart(ctx, starts); err != nil {
-		return later, err
+	deciding, cancel := context.WithCancel(ctx)
+	defer cancel()
+	mayStart := func() (err error) {
+		if later, err = g.Guard.MayStart(ctx, starts); err != nil {
+			cancel()
+		}
+		return err
 	}
+	err = parallel.Do(mayStart, func() error { return g.decide(deciding, starts) })
+	return later, err
+}
+
+func (g decidedAhead) decide(ctx context.Context, starts []rollout.Start) error {
 	var restarted []string
 	observed := g.roll.Observed()
 	for _, s := range starts {
@@ -30,13 +41,13 @@ func (g decidedAhead) MayStart(ctx context.Context, starts []rollout.Start) (lat
 		} else if s.Runs {
 			restarted = append(restarted, s.Machine)
 		} else if g.roll.Declares(s.Machine) {
-			return later, nil
+			return nil
 		}
 	}
 	i := g.roll.Intent(restarted...)
 	if i.Ahead = true; len(i.Nodes) == 0 {
-		return later, nil
+		return nil
 	}
 	d, _ := observed.Decide(ctx, i)
-	return later, cmp.Or(ctx.Err(), d.Err())
+	return cmp.Or(ctx.Err(), d.Err())
 }

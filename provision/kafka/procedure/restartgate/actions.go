@@ -144,6 +144,9 @@ func (r Roll) tryClearPostponed() fleet.Action {
 // were down when the change began. It also removes unresponsive controllers that are leaving, because they count
 // toward the majority that every broker restart requires.
 func (r Roll) repair(ctx context.Context) error {
+	if !r.Admin.Version().UsesKRaft() {
+		return nil
+	}
 	v, err := r.view(ctx)
 	if err == nil {
 		err = r.electLastLeaders(ctx, v)
@@ -160,6 +163,9 @@ func (r Roll) conversionText() string {
 
 // release prepares the quorum for the machine's broker to stop.
 func (r Roll) release(ctx context.Context, machine string) error {
+	if r.Declares(machine) && (!r.Finalize || !r.Mode.managesQuorum()) { // CanStop refuses an unconfirmed conversion
+		return nil
+	}
 	v, err := r.Admin.View(ctx)
 	if err == nil {
 		err = r.convertQuorum(ctx, v)
@@ -172,6 +178,9 @@ func (r Roll) release(ctx context.Context, machine string) error {
 
 // admit adds the machine's controller to the quorum if it is not a voter with its current disk.
 func (r Roll) admit(ctx context.Context, machine string) error {
+	if !r.Admin.Version().UsesKRaft() {
+		return nil
+	}
 	v, err := r.Admin.View(ctx)
 	if err != nil {
 		return err

@@ -93,7 +93,7 @@ func (r Roll) CanStopAfter(ctx context.Context, machine string, check func() err
 
 // checkCluster is the part of CanStop that checks the partitions and the quorum.
 func (r Roll) checkCluster(ctx context.Context, machine string) error {
-	v, err := r.Admin.View(ctx)
+	v, err := r.view(ctx)
 	if err != nil {
 		return err
 	}

@@ -103,6 +103,9 @@ const maxRejoinLag = 900 * time.Millisecond
 // CheckVoterSet returns an error if the voters differ from the declared controllers, as they do while a
 // migration is being finalized.
 func (r Roll) CheckVoterSet(ctx context.Context) error {
+	if !r.Admin.Version().UsesKRaft() {
+		return nil
+	}
 	v, err := r.Admin.View(ctx)
 	if err != nil || v.Quorum == nil {
 		return err

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/cenkalti/backoff/v5"
@@ -48,6 +49,9 @@ type Settings struct {
 
 // applyDynamic applies the dynamic settings and renewed certificates to the running brokers.
 func (r Roll) applyDynamic(ctx context.Context) error {
+	if r.hasDeclaredSettings(ctx) {
+		return nil
+	}
 	if err := r.revertListeners(ctx); err != nil {
 		return err
 	}
@@ -83,6 +87,37 @@ func (r Roll) applyDynamic(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// compareTimeout limits the delay that a broker with unreachable listeners adds to their repair.
+const compareTimeout = 2 * time.Second
+
+// hasDeclaredSettings reports whether every broker confirms that applyDynamic has nothing to do, as after most
+// restarts. It queries them concurrently, whereas a change goes to one at a time.
+func (r Roll) hasDeclaredSettings(ctx context.Context) bool {
+	ctx, cancel := timeout.Limit(ctx, compareTimeout)
+	defer cancel()
+	want, removed := map[int32]map[string]string{}, map[int32][]string{}
+	for _, id := range r.Brokers {
+		want[id], removed[id] = r.Dynamic[id], r.Removed[id]
+	}
+	ids := slices.Sorted(maps.Keys(want))
+	var stale []bool
+	var wg sync.WaitGroup
+	wg.Go(func() { stale = parallel.Map(ids, func(id int32) bool { return len(r.staleKeyStores(ctx, id)) > 0 }) })
+	outdated, err := r.Admin.OutdatedOnBrokers(ctx, want, nil)
+	var overrides map[int32][]string
+	if err == nil {
+		overrides, err = r.Admin.OverridesOnBrokers(ctx, removed)
+	}
+	wg.Wait()
+	differs := func(id int32) bool {
+		changed, hasSettings := outdated[id]
+		obsolete, hasOverrides := overrides[id]
+		silent := (len(want[id]) > 0 && !hasSettings) || (len(removed[id]) > 0 && !hasOverrides)
+		return silent || len(changed)+len(obsolete) > 0
+	}
+	return cmp.Or(err, ctx.Err()) == nil && !slices.Contains(stale, true) && !slices.ContainsFunc(ids, differs)
 }
 
 // trySettings reconfigures a broker, and restores the named settings unless it stays healthy for a period, which may be 0.

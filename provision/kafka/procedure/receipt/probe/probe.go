@@ -38,9 +38,9 @@ const (
 	beginTimeout = 20 * time.Second
 	endTimeout   = 30 * time.Second
 	// baselineRecords is the number of records that measure the latency before the change. With fewer than 100, the 99th
-	// percentile is the maximum. On a slow cluster, baselineTimeout ends the measurement earlier.
+	// percentile is the maximum. On a slow or distant cluster, baselineTimeout ends the measurement earlier.
 	baselineRecords = 200
-	baselineTimeout = time.Second
+	baselineTimeout = 300 * time.Millisecond
 )
 
 // The names that receipts use for the step that changes a machine.
@@ -109,13 +109,18 @@ func (p *Probe) begin(ctx context.Context, machine string) error {
 		return errBrokerDown
 	}
 	p.topic = cluster.ReceiptPrefix + strconv.FormatInt(time.Now().UnixMilli(), 36)
-	if err := p.create(ctx, v); err != nil {
+	var client sarama.Client
+	connect := func() (err error) {
+		client, err = p.Admin.Client(context.WithoutCancel(ctx), responseTimeout)
+		return err
+	}
+	if err := parallel.Do(func() error { return p.create(ctx, v) }, connect); err != nil {
+		if client != nil {
+			_ = client.Close() // it has sent no record
+		}
 		return errors.Join(err, p.remove(ctx, p.topic))
 	}
-	client, err := p.Admin.Client(context.WithoutCancel(ctx), responseTimeout)
-	if err != nil {
-		return errors.Join(err, p.remove(ctx, p.topic))
-	}
+	_ = client.RefreshMetadata(p.topic) // a failure surfaces in the first send
 	p.start(context.WithoutCancel(ctx), client, p.Admin.Machines().All)
 	// Ignore failures, because the change may be what repairs the cluster.
 	_ = parallel.Each(p.lanes, func(l *lane) error { return l.begin(ctx, (baselineRecords+p.partitions-1)/p.partitions) })
