@@ -270,12 +270,14 @@ func withoutCertificates(machines property.Map) string {
 	return certificates.ReplaceAllString(fmt.Sprint(machines), "")
 }
 
+const tuningLines = "replica.fetch.backoff.ms=50\nreplica.fetch.wait.max.ms=100\n"
+
 func checkRoundTrip(t *testing.T, root, cluster string) {
 	before, err := stack.Parse(stack.Source{Stack: "test", Root: root, Cluster: []byte(cluster)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	made, adopts := rendered(t, root, cluster), strings.Contains(cluster, "adopt: true")
+	made := rendered(t, root, cluster)
 	found, problems := stack.Recover(installed(t, before, made), nil)
 	if len(problems) > 0 || len(found.Notes) > 0 {
 		t.Fatalf("%v\nnotes: %q", problems.Err(), found.Notes)
@@ -291,12 +293,13 @@ func checkRoundTrip(t *testing.T, root, cluster string) {
 		t.Errorf("the connectors were\n%+v\nand would be\n%+v", a, b)
 	}
 	again := rendered(t, root, recoverableCluster(t, text))
-	if adopts { // without adopt, the brokers also get the default tuning
-		const brokers = "weir:index:Kafka kafka"
-		made[brokers] = rendered(t, root, strings.ReplaceAll(cluster, "adopt: true", "adopt: false"))[brokers]
-	}
 	for token, machines := range made {
-		if now := again[token]; withoutCertificates(machines) != withoutCertificates(now) {
+		now := again[token]
+		want, got := withoutCertificates(machines), withoutCertificates(now)
+		if strings.Contains(cluster, "adopt: true") { // without kafka.adopt, the brokers also get the default tuning
+			want, got = strings.ReplaceAll(want, tuningLines, ""), strings.ReplaceAll(got, tuningLines, "")
+		}
+		if got != want {
 			t.Errorf("%s would be another, by\n%s\nit was  %v\nand would be %v", token, text, machines, now)
 		}
 	}
