@@ -285,6 +285,8 @@ func checkRoundTrip(t *testing.T, root, cluster string) {
 	found.Config = withUsersOf(found.Config, before)
 	after, text := recovered(t, found, before.Topics)
 	checkRecoveredKeys(t, before, after)
+	brokers := internal.Config(before).Kafka
+	adopts := brokers != nil && brokers.Adopt
 	clearUnrecoveredKeys(&before)
 	if a, b := inventoryJSON(t, before), inventoryJSON(t, after); a != b {
 		t.Errorf("it was\n%s\nand would be\n%s\nby\n%s", a, b, text)
@@ -296,7 +298,7 @@ func checkRoundTrip(t *testing.T, root, cluster string) {
 	for token, machines := range made {
 		now := again[token]
 		want, got := withoutCertificates(machines), withoutCertificates(now)
-		if strings.Contains(cluster, "adopt: true") { // without kafka.adopt, the brokers also get the default tuning
+		if adopts { // without kafka.adopt, which is not recovered, the brokers also get the default tuning
 			want, got = strings.ReplaceAll(want, tuningLines, ""), strings.ReplaceAll(got, tuningLines, "")
 		}
 		if got != want {
