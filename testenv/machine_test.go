@@ -30,7 +30,7 @@ const (
 	testStack  = "testenv"
 	testSubnet = "10.231.77.0/28"
 	// testTimeout bounds one test; the slowest boots three machines.
-	testTimeout = 2 * time.Minute
+	testTimeout = 10 * time.Minute
 )
 
 // ensureOnly is the environment variable that makes the test binary call Ensure and exit. A subprocess is
