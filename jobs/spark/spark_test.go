@@ -123,6 +123,9 @@ func (tr fixture) compare(t *testing.T, run string) {
 	})
 	waitFor(t, "the page shows the same", func() bool {
 		top := fetchTop(t, page, "all-time")
+		for i := range top {
+			top[i].Counts = nil // a Spark job does not publish them with its ranking
+		}
 		return len(top) == 10 && slices.Equal(top, fetchTop(t, page, "spark"))
 	})
 	want := compareTopics(t, tr.client)
