@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
-	"gopkg.in/yaml.v3"
+	"go.yaml.in/yaml/v3"
 
 	internal "weir/infra/internal/config"
 	"weir/infra/stack"

@@ -94,7 +94,7 @@ func versions(want State, is Observed) []Move {
 	var all []Move
 	for _, r := range want.Releases {
 		was, ok := strings.CutPrefix(path.Base(is.Links[r.Link()]), r.Name+"-")
-		was, _, _ = cutLast(was, "-")
+		was, _, _ = strings.CutLast(was, "-")
 		if _, installed := is.Manifests[want.Component]; ok && installed && r.Fixed.Key != "" && was != r.Version && !slices.Contains(r.Accepts, Series(was)) {
 			all = append(all, Move{r.Fixed, was, r.Version})
 		}

@@ -52,7 +52,7 @@ var unitDirs = []string{
 // "weir-job-x.service" they include "weir-job-.service.d" and "weir-.service.d", but not the system-wide
 // "service.d".
 func dropInDirs(unit string) []string {
-	stem, kind, _ := cutLast(unit, ".")
+	stem, kind, _ := strings.CutLast(unit, ".")
 	names := []string{unit + ".d"}
 	for i := len(stem) - 1; i > 0; i-- {
 		if stem[i] == '-' && i < len(stem)-1 {
@@ -243,7 +243,7 @@ func (s Step) unmanagedCommand() string {
 	if leftover(s.Target) { // delete it only if it is a file; weir never creates a directory with this name
 		command = "[ ! -f " + remote.Quote(s.Target) + " ] || rm -f -- " + remote.Quote(s.Target) + "\n" + command
 	}
-	if dir, _, _ := cutLast(s.Target, "/"); strings.Contains(dir, "/systemd/") {
+	if dir, _, _ := strings.CutLast(s.Target, "/"); strings.Contains(dir, "/systemd/") {
 		command += "\nrmdir --ignore-fail-on-non-empty -- " + remote.Quote(dir) + " 2>/dev/null || true"
 	}
 	return command

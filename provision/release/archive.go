@@ -19,7 +19,7 @@ import (
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
-	"gopkg.in/yaml.v3"
+	"go.yaml.in/yaml/v3"
 )
 
 // Limits on the unpacked size of an archive. They exceed the largest releases (Spark has 1 GB in about 2,000

@@ -1,7 +1,6 @@
 package release
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +12,8 @@ import (
 	"strings"
 
 	"github.com/google/renameio/v2"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 
 	"weir/provision/message/hint"
 )
@@ -104,7 +105,7 @@ func contentSum(l Lock) string {
 
 // unseal parses a project's lock file, and checks that seal wrote it for this release.
 func (c Coordinates) unseal(data []byte) (Lock, error) {
-	data = bytes.TrimPrefix(data, []byte("\ufeff"))
+	data, _, _ = transform.Bytes(unicode.BOMOverride(transform.Nop), data) // invalid characters are replaced
 	l, err := Parse(c.File(), data)
 	seal := sealPattern.FindSubmatch(data)
 	switch {

@@ -16,7 +16,7 @@ import (
 
 // Copy copies the non-zero fields of from into the matching zero-valued fields of to, which must be a pointer
 // to a struct. Fields match if they have the same name (ignoring case) and the same kind. Embedded structs are
-// flattened. Over converts between values and pointers, and from either to Pulumi input types.
+// flattened. It converts between values and pointers, and from either to Pulumi input types.
 func Copy(to, from any) {
 	values := map[string]reflect.Value{}
 	collect(reflect.Indirect(reflect.ValueOf(from)), values)

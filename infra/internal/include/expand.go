@@ -1,7 +1,7 @@
 package include
 
 import (
-	"gopkg.in/yaml.v3"
+	"go.yaml.in/yaml/v3"
 
 	"weir/infra/internal/stackfile"
 	"weir/provision/problem"

@@ -7,8 +7,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"go.yaml.in/yaml/v3"
 	"golang.org/x/text/encoding/unicode"
-	"gopkg.in/yaml.v3"
+	"golang.org/x/text/transform"
 
 	"weir/provision/problem"
 )
@@ -25,10 +26,8 @@ var syntaxHints = map[string]string{
 
 // asUTF8 returns the text that the YAML parser reads: it skips a byte-order mark, and decodes UTF-16 that has one.
 func asUTF8(file []byte) []byte {
-	if text, err := unicode.UTF16(unicode.LittleEndian, unicode.ExpectBOM).NewDecoder().Bytes(file); err == nil {
-		return text
-	}
-	return bytes.TrimPrefix(file, []byte("\ufeff"))
+	text, _, _ := transform.Bytes(unicode.BOMOverride(transform.Nop), file) // invalid characters are replaced
+	return text
 }
 
 // ExplainSyntaxError adds a hint and the actual line number to a yaml.v3 error message.

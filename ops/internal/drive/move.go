@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/google/renameio/v2"
-	"gopkg.in/yaml.v3"
+	"go.yaml.in/yaml/v3"
 
 	"weir/ops/internal/drive/statestore"
 	"weir/provision/message/hint"

@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/google/renameio/v2"
+
 	"weir/provision/connect/lag"
 	"weir/provision/kafka/data/logcompare"
 	"weir/provision/message/hint"
@@ -103,13 +105,9 @@ func (c *Comparison) Load(path string) error {
 func (c *Comparison) Save(path string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	part, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*")
+	text, err := json.Marshal(resumeFile{resumeFormat, c.compared})
 	if err == nil {
-		defer os.Remove(part.Name())
-		err = errors.Join(json.NewEncoder(part).Encode(resumeFile{resumeFormat, c.compared}), part.Close())
-	}
-	if err == nil {
-		err = os.Rename(part.Name(), path)
+		err = renameio.WriteFile(path, append(text, '\n'), 0o600, renameio.WithTempDir(filepath.Dir(path)))
 	}
 	if err != nil {
 		return fmt.Errorf("save the comparison in %s: %w", path, err)

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"gopkg.in/yaml.v3"
+	"go.yaml.in/yaml/v3"
 
 	"weir/ops/internal/access/acl"
 	"weir/provision/fleet/rollout"

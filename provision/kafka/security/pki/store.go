@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/google/renameio/v2"
+
 	"weir/provision/kafka/security/certificate"
 	"weir/provision/message/hint"
 )
@@ -55,18 +57,17 @@ func (s Store) Save(c certificate.Pair) error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return err
 	}
-	part, err := os.CreateTemp(filepath.Dir(file), "authority-") // which only its owner reads
+	// renameio.WriteFile would keep the permissions of an existing file.
+	part, err := renameio.NewPendingFile(file,
+		renameio.WithStaticPermissions(0o600), renameio.WithTempDir(filepath.Dir(file)))
 	if err != nil {
 		return err
 	}
-	_, err = part.WriteString(text)
-	if err = errors.Join(err, part.Sync(), part.Close()); err == nil {
-		err = os.Rename(part.Name(), file)
+	defer part.Cleanup()
+	if _, err := part.WriteString(text); err != nil {
+		return err
 	}
-	if err != nil {
-		os.Remove(part.Name())
-	}
-	return err
+	return part.CloseAtomicallyReplace()
 }
 
 // Sync updates the file after a successful change. Once weir's CA has been dropped in favor of the user's
