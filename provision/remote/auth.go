@@ -110,6 +110,9 @@ func (h Host) agentSocket() string {
 	case "none":
 		return ""
 	}
+	if isVariable(h.AgentSocket) {
+		return os.Getenv(h.AgentSocket[1:])
+	}
 	return h.AgentSocket
 }
 

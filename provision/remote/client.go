@@ -358,7 +358,7 @@ func (h Host) CanReadKey() bool {
 // WithLogin returns h with the user, keys, agent, passwords and host key settings of other, to the extent that other
 // sets them.
 func (h Host) WithLogin(other Host) Host {
-	if other.PrivateKey != "" || other.PrivateKeyFile != "" || other.Agent {
+	if other.PrivateKey != "" || other.PrivateKeyFile != "" || other.Agent || other.AgentSocket != "" {
 		h.User, h.PrivateKey, h.PrivateKeyFile, h.PassphraseFile = other.User, other.PrivateKey, other.PrivateKeyFile, other.PassphraseFile
 		h.Agent, h.AgentSocket, h.IdentitiesOnly = other.Agent, other.AgentSocket, other.IdentitiesOnly
 	}

@@ -65,7 +65,7 @@ func connect(ctx context.Context, h Host, o *options) (*watchedConn, func(), err
 	if h.Jump != nil {
 		var err error
 		if via, release, err = o.jump(ctx, *h.Jump); err != nil {
-			return nil, nil, fmt.Errorf("connect to machine %s through jump host: %w", h.label(), err)
+			return nil, nil, h.jumpError(err)
 		}
 	}
 	bounded, cancel := timeout.Limit(ctx, o.connect)

@@ -76,6 +76,17 @@ func (h Host) connectError(err error) *ConnectError {
 	return &ConnectError{Machine: h.label(), Address: h.hostport(), Hint: h.hint(err), Err: err}
 }
 
+// jumpError wraps the error of connecting to the jump host of h.
+func (h Host) jumpError(err error) error {
+	advice := ""
+	_, refused := errors.AsType[*AuthError](err)
+	failed, ok := errors.AsType[*ConnectError](err)
+	if refused && ok && failed.Machine == h.Jump.label() && h.Jump.user() != defaultUser {
+		advice = "; if the jump host expects another user, set it, as with `User root` in ssh.config"
+	}
+	return fmt.Errorf("connect to machine %s through jump host: %w%s", h.label(), err, advice)
+}
+
 // hint returns advice for err, including a command to run if one applies.
 func (h Host) hint(err error) string {
 	var unreachable *UnreachableError

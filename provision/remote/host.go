@@ -44,7 +44,7 @@ type Host struct {
 	// Agent offers the keys of the SSH agent at AgentSocket, which defaults to $SSH_AUTH_SOCK, starting with
 	// the key that matches PrivateKeyFile. IdentitiesOnly offers only that key, because servers limit the
 	// number of keys that a client may try. Setting AgentSocket without Agent makes the agent optional. The
-	// values "SSH_AUTH_SOCK" and "none" have the same meaning as for IdentityAgent in ssh_config.
+	// values "SSH_AUTH_SOCK", "$NAME" and "none" have the same meaning as for IdentityAgent in ssh_config.
 	Agent          bool   `json:"agent,omitempty"`
 	AgentSocket    string `json:"agentSocket,omitempty"`
 	IdentitiesOnly bool   `json:"identitiesOnly,omitempty"`

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -102,10 +103,36 @@ func (m knownMachine) verifyCertificate(remote net.Addr, offered *ssh.Certificat
 	if keyErr, ok := errors.AsType[*HostKeyError](caErr); ok && keyErr.Revoked {
 		return caErr
 	}
+	keyErr, ok := errors.AsType[*HostKeyError](key)
+	if revoked := ok && keyErr.Revoked; !revoked && m.matchesWildcard(offered) {
+		return nil
+	}
 	if key == nil || caErr != nil {
 		return key
 	}
 	return refused // the certificate has expired or is for a different host
+}
+
+// matchesWildcard reports whether the certificate is valid for the machine through a principal with * or ?, as OpenSSH
+// accepts from 10.3 on. x/crypto compares principals literally. The caller must have checked for revocations.
+func (m knownMachine) matchesWildcard(offered *ssh.Certificate) bool {
+	signed := func(k knownhosts.PublicKey) bool {
+		return k.Cert && bytes.Equal(k.Marshal(), offered.SignatureKey.Marshal())
+	}
+	for _, name := range m.names() {
+		if offered.CertType != ssh.HostCert || !slices.ContainsFunc(m.db.HostKeys(name), signed) {
+			continue
+		}
+		host, _, _ := net.SplitHostPort(name)
+		for _, principal := range offered.ValidPrincipals {
+			matches, _ := path.Match(principal, host)
+			// Unlike path.Match, OpenSSH has no character classes and no escapes.
+			if matches && !strings.ContainsAny(principal, `[\`) {
+				return new(ssh.CertChecker).CheckCert(principal, offered) == nil
+			}
+		}
+	}
+	return false
 }
 
 func (m knownMachine) verifyKey(remote net.Addr, offered ssh.PublicKey) (err error) {

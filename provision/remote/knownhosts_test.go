@@ -89,8 +89,19 @@ func TestKnownHosts_HostCertificates(t *testing.T) {
 	for name, test := range map[string]struct {
 		known   string
 		ends    uint64
+		name    string
 		refused string
 	}{
+		"wildcard":                {known: by("@cert-authority", ca), name: "127.*.?"},
+		"wildcard of other hosts": {known: by("@cert-authority", ca), name: "10.*", refused: "principal"},
+		"character class":         {known: by("@cert-authority", ca), name: "127.0.0.[1]", refused: "principal"},
+		"wildcard, expired":       {known: by("@cert-authority", ca), name: "*", ends: 1, refused: "principal"},
+		"wildcard, untrusted CA":  {known: by("@cert-authority", otherCA), name: "*", refused: "host key mismatch"},
+		"wildcard, CA as a key":   {known: by("", ca), name: "*", refused: "host key mismatch"},
+		"wildcard, revoked CA":    {known: by("@cert-authority", ca) + by("@revoked", ca), name: "*", refused: "revoked"},
+		"wildcard, revoked key": {
+			known: by("@cert-authority", ca) + by("@revoked", key), name: "*", refused: "revoked",
+		},
 		"key type differs from the CA's":  {known: by("@cert-authority", ca)},
 		"untrusted CA but known host key": {known: by("@cert-authority", otherCA) + "127.0.0.1 " + remotetest.AuthorizedKeys(key)},
 		"untrusted CA":                    {known: by("@cert-authority", otherCA), refused: "host key mismatch"},
@@ -100,7 +111,10 @@ func TestKnownHosts_HostCertificates(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			certificate := &ssh.Certificate{Key: key.PublicKey(), CertType: ssh.HostCert, ValidPrincipals: []string{"127.0.0.1"}, ValidBefore: cmp.Or(test.ends, ssh.CertTimeInfinity)}
+			certificate := &ssh.Certificate{
+				Key: key.PublicKey(), CertType: ssh.HostCert, ValidPrincipals: []string{cmp.Or(test.name, "127.0.0.1")},
+				ValidBefore: cmp.Or(test.ends, ssh.CertTimeInfinity),
+			}
 			if err := certificate.SignCert(rand.Reader, ca); err != nil {
 				t.Fatal(err)
 			}

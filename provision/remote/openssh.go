@@ -20,9 +20,7 @@ const (
 	// sshTimeout limits one run of ssh -G. A run normally takes milliseconds, plus the time of any "Match exec"
 	// commands in the user's configuration.
 	sshTimeout = 15 * time.Second
-	// sentinelUser is set in a final block that weir appends to the configuration, so ssh returns it if the
-	// file sets no user. Without it, a configured user could not be distinguished from the default, which is
-	// the local user.
+	// sentinelUser is the user that [openssh.namesUser] offers to ssh as a last resort.
 	sentinelUser = "weir-names-nobody"
 )
 
@@ -33,6 +31,7 @@ type openssh struct {
 
 	mu       sync.Mutex
 	cache    map[destination]settings
+	named    map[string]bool // results of namesUser
 	defaults settings
 }
 
@@ -52,16 +51,19 @@ func (s settings) get(keyword string) string {
 	return values[0]
 }
 
-// findOpenSSH returns nil if the ssh client is not installed.
-func findOpenSSH(file string, text []byte) *openssh {
+func findOpenSSH(file string, text []byte) (*openssh, error) {
 	program, err := exec.LookPath("ssh")
 	if err != nil {
-		return nil
+		return nil, fmt.Errorf("the OpenSSH client is required to read %s; install the package openssh-client "+
+			"(openssh-clients on Red Hat): %w", file, err)
 	}
-	return &openssh{program: program, file: file, text: text, cache: make(map[destination]settings)}
+	return &openssh{
+		program: program, file: file, text: text, cache: make(map[destination]settings), named: make(map[string]bool),
+	}, nil
 }
 
-// query returns the file's settings for a host, excluding ssh's built-in defaults.
+// query returns the file's settings for a host, excluding ssh's built-in defaults other than the host name
+// and the user.
 func (o *openssh) query(to destination) (settings, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -80,7 +82,7 @@ func (o *openssh) query(to destination) (settings, error) {
 		return nil, err
 	}
 	for keyword, values := range resolved {
-		if keyword != "hostname" && slices.Equal(values, o.defaults[keyword]) {
+		if keyword != "hostname" && keyword != "user" && slices.Equal(values, o.defaults[keyword]) {
 			delete(resolved, keyword)
 		}
 	}
@@ -88,9 +90,33 @@ func (o *openssh) query(to destination) (settings, error) {
 	return resolved, nil
 }
 
-// run runs ssh -G on a copy of the configuration with sentinelUser appended, which works because the first
-// value of a keyword wins. It copies the file instead of including it, because ssh enforces write permissions
-// on included files.
+// namesUser reports whether the file sets a User for the alias. ssh -G prints the local user if it does not, so that
+// result needs a second run, with a block that sets another user. The block is final, because ssh reads the file again
+// for "Match final" and CanonicalizeHostname, and the first value of a keyword wins. That forces the second pass, which
+// can change other settings, so the second run serves only this purpose.
+func (o *openssh) namesUser(alias string) (bool, error) {
+	to := destination{alias: alias}
+	resolved, err := o.query(to)
+	if err != nil {
+		return false, err
+	}
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if resolved.get("User") != o.defaults.get("User") {
+		return true, nil
+	}
+	if named, ok := o.named[alias]; ok {
+		return named, nil
+	}
+	probed, err := o.run(slices.Concat(o.text, []byte("\nMatch final all\nUser "+sentinelUser+"\n")), to)
+	if err != nil {
+		return false, err
+	}
+	o.named[alias] = probed.get("User") == resolved.get("User")
+	return o.named[alias], nil
+}
+
+// run runs ssh -G on a configuration.
 func (o *openssh) run(text []byte, to destination) (settings, error) {
 	dir, err := os.MkdirTemp("", "weir-ssh-")
 	if err != nil {
@@ -98,7 +124,7 @@ func (o *openssh) run(text []byte, to destination) (settings, error) {
 	}
 	defer os.RemoveAll(dir) // contains no secrets
 	configPath := filepath.Join(dir, "config")
-	if err := os.WriteFile(configPath, append(slices.Clone(text), "\nMatch all\nUser "+sentinelUser+"\n"...), 0o600); err != nil {
+	if err := os.WriteFile(configPath, text, 0o600); err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), sshTimeout)
@@ -137,20 +163,14 @@ func parseSettings(text []byte) settings {
 	return s
 }
 
-// followedFiles are the keywords that are supported only if the ssh client is available.
-var followedFiles = []string{"CertificateFile", "GlobalKnownHostsFile"}
-
 // knownHostsFiles sets h.KnownHosts to the existing files that ssh would search.
 func (r *resolver) knownHostsFiles(h *Host) error {
 	if h.HostKey != "" || h.KnownHosts != "" || h.InsecureIgnoreHostKey {
 		return nil
 	}
 	users, systems := splitFiles(r.resolved.get("UserKnownHostsFile")), splitFiles(r.resolved.get("GlobalKnownHostsFile"))
-	if len(users) == 0 && len(systems) == 0 {
-		return nil // use the defaults
-	}
 	if len(users) == 0 {
-		users = []string{"~/.ssh/known_hosts"}
+		users = []string{"~/.ssh/known_hosts"} // which implies known_hosts2
 	}
 	files, err := r.expandAll(append(users, systems...), *h)
 	h.KnownHosts = strings.Join(existingOrFirst(files), "\n")
@@ -193,12 +213,9 @@ func splitFiles(list string) (files []string) {
 	return files
 }
 
-// identityFiles sets h.PrivateKeyFile to all keys and certificates in the configuration. If there are none,
-// identity picks a default key, which implies the other default keys.
+// identityFiles sets h.PrivateKeyFile to all keys and certificates in the configuration. If there are none, it picks
+// a default key, which implies the other default keys.
 func (r *resolver) identityFiles(h *Host) error {
-	if strings.EqualFold(strings.Join(r.resolved["identityagent"], ""), "none") && !h.Agent && h.AgentSocket == "" {
-		h.AgentSocket = "none"
-	}
 	if h.PrivateKey != "" || h.PrivateKeyFile != "" {
 		return nil
 	}
@@ -209,7 +226,27 @@ func (r *resolver) identityFiles(h *Host) error {
 		}
 	}
 	named := slices.DeleteFunc(slices.Concat(keys, certificates), func(file string) bool { return strings.EqualFold(file, "none") })
+	if len(named) == 0 {
+		return r.defaultKey(h)
+	}
 	files, err := r.expandAll(named, *h)
 	h.PrivateKeyFile = strings.Join(existingOrFirst(files), "\n")
 	return err
+}
+
+// defaultKey sets h.PrivateKeyFile to a default key, unless the stack file has other credentials.
+func (r *resolver) defaultKey(h *Host) error {
+	if h.Agent || h.Password != "" {
+		return nil
+	}
+	files, err := r.expandAll([]string{"~/.ssh/id_ed25519", "~/.ssh/id_ecdsa", "~/.ssh/id_rsa"}, *h)
+	if err != nil {
+		return err
+	}
+	key := existingOrFirst(files)[0]
+	hasAgent := h.AgentSocket != "" && h.AgentSocket != "none"
+	if exists(key) || !hasAgent {
+		h.PrivateKeyFile = key
+	}
+	return nil
 }

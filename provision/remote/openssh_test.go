@@ -1,7 +1,6 @@
 package remote_test
 
 import (
-	"errors"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -49,25 +48,8 @@ Host two
   IdentityAgent none
 `
 
-func readWithOpenSSH(t *testing.T, config string) (*remote.SSHConfig, string) {
-	t.Helper()
-	child.Program(t, "ssh")
-	dir, file := home(t, config)
-	for name, text := range map[string]string{
-		".ssh/known hosts": "", ".ssh/prod key.pub": "", ".ssh/two-cert.pub": "", "known/system": "",
-		".ssh/more": "Host included\n  HostName %h.example.org\n  User anna\n",
-	} {
-		writeTo(t, filepath.Join(dir, name), text)
-	}
-	c, err := remote.ReadSSHConfig(file, dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return c, dir
-}
-
 func TestComplete_UsesOpenSSHClient(t *testing.T) {
-	c, dir := readWithOpenSSH(t, complexConfig)
+	c, dir := read(t, complexConfig)
 	key, known := dir+"/.ssh/id_ecdsa", dir+"/.ssh/known_hosts"
 	all := dir + "/.ssh/known hosts\n" + dir + "/known/other\n" + dir + "/known/system"
 	behind := remote.Host{Name: "jump host RepOne", Address: "10.0.0.2", User: "ops", PrivateKeyFile: dir + "/.ssh/prod key.pub", KnownHosts: known}
@@ -94,7 +76,7 @@ func TestComplete_UsesOpenSSHClient(t *testing.T) {
 }
 
 func TestComplete_AppliesMatchUserBlock(t *testing.T) {
-	c, dir := readWithOpenSSH(t, "Match user deploy\n  IdentityFile HOME/.ssh/gate\n  ProxyJump guest@gate\n")
+	c, dir := read(t, "Match user deploy\n  IdentityFile HOME/.ssh/gate\n  ProxyJump guest@gate\n")
 	if h := complete(t, c, remote.Host{}, "db-1"); h.Jump != nil {
 		t.Errorf("a block for another user holds: %+v", h)
 	}
@@ -117,36 +99,5 @@ func TestSSHCommand_ParsedByOpenSSH(t *testing.T) {
 		if !strings.Contains(string(output), want+"\n") {
 			t.Errorf("%s: lacks %q (%v):\n%.300s", typed, want, err, output)
 		}
-	}
-}
-
-func TestComplete_ReportsUnsupportedOpenSSHSettings(t *testing.T) {
-	for name, test := range map[string]struct {
-		config, want string
-		fails        bool
-	}{
-		"a line that ssh rejects":    {"Port 70000", "line 3: Bad port '70000'", true},
-		"an unknown proxy token":     {"ProxyCommand nc %d", `unknown token "%d"`, true},
-		"a proxy that passes an fd":  {"ProxyCommand nc -F %h %p\n  ProxyUseFdpass yes", "ProxyUseFdpass is not supported", true},
-		"standard input as a proxy":  {"ProxyCommand -", "ProxyCommand - is not supported", true},
-		"ciphers":                    {"Ciphers aes128-ctr", "ignoring unsupported option Ciphers aes128-ctr", false},
-		"host key checking disabled": {"StrictHostKeyChecking no", "ignoring StrictHostKeyChecking no: host keys are always verified", false},
-		"only supported options":     {"StrictHostKeyChecking yes\n  CertificateFile HOME/.ssh/two-cert.pub\n  GlobalKnownHostsFile HOME/known/system", "", false},
-	} {
-		t.Run(name, func(t *testing.T) {
-			c, _ := readWithOpenSSH(t, "# mine\nHost db\n  "+test.config+"\n")
-			_, notes, err := c.Complete(remote.Host{Address: "db"}, "db")
-			output := strings.Join(notes, "\n")
-			if err != nil {
-				output = err.Error()
-			}
-			if test.fails != (err != nil) || !strings.Contains(output, test.want) || test.want == "" && output != "" {
-				t.Errorf("got %q, want %q (an error: %v)", output, test.want, test.fails)
-			}
-		})
-	}
-	c, _ := readWithOpenSSH(t, complexConfig)
-	if _, _, err := c.Complete(remote.Host{}, "-oProxyCommand=false"); errors.Is(err, nil) {
-		t.Error("an option was taken for a host")
 	}
 }

@@ -7,8 +7,6 @@ import (
 	"os"
 	"regexp"
 	"strings"
-
-	"github.com/kevinburke/ssh_config"
 )
 
 // SSHConfigVariable is the environment variable that names the OpenSSH configuration for a Host that has a ProxyAlias
@@ -47,14 +45,11 @@ func (h Host) proxyCommand() (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("read the ProxyCommand: %w", err)
 	}
-	r := resolver{SSHConfig: config, alias: h.ProxyAlias}
-	if config.client != nil {
-		r.resolved, err = config.client.run(config.client.text, destination{h.user(), h.ProxyAlias})
-		if err != nil {
-			return "", fmt.Errorf("%s: %w", file, err)
-		}
+	resolved, err := config.client.run(config.client.text, destination{h.user(), h.ProxyAlias})
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", file, err)
 	}
-	command := r.proxyCommand()
+	command := resolved.get("ProxyCommand")
 	if command == "" {
 		return "", fmt.Errorf("%s has no ProxyCommand for host %s", file, h.ProxyAlias)
 	}
@@ -105,7 +100,7 @@ func (r *resolver) useProxyCommand(h *Host, command string) error {
 	if command == "-" {
 		return errors.New("ProxyCommand - is not supported, because standard input can carry only one connection")
 	}
-	if strings.EqualFold(r.get("ProxyUseFdpass"), "yes") {
+	if strings.EqualFold(r.resolved.get("ProxyUseFdpass"), "yes") {
 		return errors.New("ProxyUseFdpass is not supported; use a ProxyCommand that relays its standard input and output")
 	}
 	if err := checkShellWord("host", r.alias); err != nil {
@@ -117,52 +112,6 @@ func (r *resolver) useProxyCommand(h *Host, command string) error {
 	h.ProxyAlias = r.alias
 	_, err := expandProxyCommand(command, *h)
 	return err
-}
-
-// proxyCommand returns the ProxyCommand for the alias, or "" if it is unset. Of ProxyCommand and ProxyJump, the first
-// disables the other, even if it is "none". ssh -G applies this rule itself.
-func (r *resolver) proxyCommand() string {
-	if r.client == nil && !r.commandIsFirst() {
-		return ""
-	}
-	return r.get("ProxyCommand")
-}
-
-// proxyJump returns the ProxyJump for the alias, or "" if it is unset or a ProxyCommand disables it.
-func (r *resolver) proxyJump() string {
-	if r.client == nil && r.commandIsFirst() {
-		return ""
-	}
-	return r.get("ProxyJump")
-}
-
-// commandIsFirst reports whether the built-in parser finds a ProxyCommand for the alias before any ProxyJump. Within an
-// included file, ProxyJump counts as first, because the parser does not expose the order there.
-func (r *resolver) commandIsFirst() bool {
-	for _, block := range r.config.Hosts {
-		if !block.Matches(r.alias) {
-			continue
-		}
-		for _, node := range block.Nodes {
-			if r.sets(node, "ProxyJump") {
-				return false
-			}
-			if r.sets(node, "ProxyCommand") {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-func (r *resolver) sets(node ssh_config.Node, keyword string) bool {
-	switch node := node.(type) {
-	case *ssh_config.KV:
-		return strings.EqualFold(node.Key, keyword)
-	case *ssh_config.Include:
-		return node.Get(r.alias, keyword) != ""
-	}
-	return false
 }
 
 // withProxyOf returns h with the route of current, which has the same address, if either has a ProxyCommand. One

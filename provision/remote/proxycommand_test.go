@@ -150,12 +150,9 @@ func TestProxyCommand_MatchesOpenSSH(t *testing.T) {
 			if (want == "") != (name == "none") {
 				t.Fatalf("ssh ran the command with %q", want)
 			}
-			for _, parser := range []string{"ssh -G", "built-in parser"} {
-				_, _ = remote.Dial(t.Context(), f.host(t, config+closed))
-				if got := recorded(); got != want {
-					t.Errorf("%s: got the arguments %q, want %q", parser, got, want)
-				}
-				withoutSSH(t)
+			_, _ = remote.Dial(t.Context(), f.host(t, config+closed))
+			if got := recorded(); got != want {
+				t.Errorf("got the arguments %q, want %q", got, want)
 			}
 		})
 	}

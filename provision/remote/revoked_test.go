@@ -21,7 +21,7 @@ func TestSSHConfig_RejectsRevokedHostKeys(t *testing.T) {
 		"a missing file":        {"", "no such file"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c, dir := readWithOpenSSH(t, "Host *\n  RevokedHostKeys HOME/revoked\n")
+			c, dir := read(t, "Host *\n  RevokedHostKeys HOME/revoked\n")
 			if test.list != "" {
 				writeTo(t, filepath.Join(dir, "revoked"), test.list)
 			}

@@ -405,3 +405,16 @@ func (r iotestErr) Read([]byte) (int, error) { return 0, r.err }
 type endless struct{}
 
 func (endless) Read(p []byte) (int, error) { return copy(p, bytes.Repeat([]byte("y"), len(p))), nil }
+
+func TestRun_PrefersGNUSync(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "gnusync"), []byte("#!/bin/sh\necho \"gnu $1\"\n"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	server := remotetest.Start(t, remotetest.Config{Env: []string{"PATH=" + dir + ":" + os.Getenv("PATH")}})
+	script := remote.Script{Text: `PATH=/usr/bin:/bin; sync a; echo b | xargs "${weir_sync:-sync}"`}
+	result, err := newPool(t).On(server.Host()).Run(t.Context(), script)
+	if got, want := string(result.Stdout), "gnu a\ngnu b\n"; err != nil || got != want {
+		t.Errorf("got %q and %v, want %q", got, err, want)
+	}
+}

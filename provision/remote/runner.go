@@ -48,7 +48,7 @@ type Machines interface {
 type Script struct {
 	// Step names the script in error messages, such as "observe" or "apply".
 	Step string
-	// Text is the complete script. Nothing is added to it.
+	// Text is the complete script. Only sync may be redefined before it runs; see defineSync.
 	Text string
 	// Root runs the script as root, using sudo unless the SSH user is root.
 	Root bool

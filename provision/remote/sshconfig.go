@@ -1,37 +1,30 @@
 package remote
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
 	"os"
 	"os/user"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/kevinburke/ssh_config"
 )
 
-// SSHConfig is an OpenSSH client configuration; see ssh_config(5). weir supports Host and "Match host" blocks,
-// Include, and the keywords HostName, Port, User, IdentityFile, IdentitiesOnly, IdentityAgent, ProxyJump,
-// ProxyCommand, HostKeyAlias, UserKnownHostsFile and RevokedHostKeys. Other keywords that affect routing or host
-// verification are reported and ignored. Other kinds of Match blocks are an error, because they cannot be evaluated.
-//
-// If the OpenSSH client is installed, the configuration is resolved with ssh -G instead, which handles all
-// blocks, includes, tokens and quoting.
+// SSHConfig is an OpenSSH client configuration; see ssh_config(5). ssh -G resolves its blocks, includes, tokens and
+// quoting. weir supports the keywords HostName, Port, User, IdentityFile, CertificateFile, IdentitiesOnly,
+// IdentityAgent, ProxyJump, ProxyCommand, HostKeyAlias, UserKnownHostsFile, GlobalKnownHostsFile and RevokedHostKeys.
+// Other keywords that affect routing or host verification are reported and ignored.
 type SSHConfig struct {
 	file, home, user string
-	config           *ssh_config.Config
-	client           *openssh // nil if ssh is not installed
+	client           *openssh
 }
 
 // maxSSHConfig is the maximum file size in bytes. Typical files are a few kilobytes.
 const maxSSHConfig = 1 << 20
 
-// ReadSSHConfig reads an OpenSSH client configuration file. home is the directory that ~ expands to.
+// ReadSSHConfig reads an OpenSSH client configuration file. home is the directory that ~ expands to. It fails if the
+// OpenSSH client is not installed.
 func ReadSSHConfig(file, home string) (*SSHConfig, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -44,18 +37,16 @@ func ReadSSHConfig(file, home string) (*SSHConfig, error) {
 	if u, err := user.Current(); err == nil {
 		c.user = u.Username
 	}
-	if c.client = findOpenSSH(file, text); c.client != nil {
-		return c, nil
-	}
-	if c.config, err = ssh_config.Decode(bytes.NewReader(text)); err != nil {
-		return nil, fmt.Errorf("%s: %w", file, err)
+	c.client, err = findOpenSSH(file, text)
+	if err != nil {
+		return nil, err
 	}
 	return c, nil
 }
 
 // unsupportedKeywords are keywords that weir ignores but users may rely on, so they produce a note.
 var unsupportedKeywords = []string{
-	"AddressFamily", "BindAddress", "BindInterface", "CanonicalizeHostname", "CASignatureAlgorithms", "CertificateFile", "GlobalKnownHostsFile",
+	"AddressFamily", "BindAddress", "BindInterface", "CanonicalizeHostname", "CASignatureAlgorithms",
 	"Ciphers", "HostKeyAlgorithms", "KexAlgorithms", "MACs", "PubkeyAcceptedAlgorithms", "KnownHostsCommand",
 	"PKCS11Provider", "PreferredAuthentications", "RequiredRSASize", "SecurityKeyProvider", "VerifyHostKeyDNS",
 }
@@ -63,8 +54,8 @@ var unsupportedKeywords = []string{
 // Complete returns h with its empty fields filled in from the configuration for alias, the host name as it
 // would be passed to ssh. Fields that are already set take precedence, like options on the ssh command line.
 // The jump hosts of h are completed too, using their addresses as aliases. Jump hosts defined in the file
-// inherit the credentials of h unless the file overrides them. notes has one line for each setting that is
-// ignored.
+// inherit the credentials of h unless the file overrides them, and their user defaults to the local one, as with ssh.
+// The user of any other host stays empty if the file has none. notes has one line for each setting that is ignored.
 func (c *SSHConfig) Complete(h Host, alias string) (completed Host, notes []string, err error) {
 	r := resolver{SSHConfig: c, alias: alias}
 	h, err = r.complete(h, true)
@@ -79,38 +70,37 @@ type resolver struct {
 	*SSHConfig
 	alias    string
 	depth    int
+	isHop    bool // whether the host is from a ProxyJump
 	notes    []string
-	resolved settings // output of ssh -G, if the client is used
+	resolved settings
 }
 
 func (r *resolver) note(format string, args ...any) {
 	r.notes = append(r.notes, fmt.Sprintf("%s, host %s: ", r.file, r.alias)+fmt.Sprintf(format, args...))
 }
 
-// get returns the first value of keyword for the alias, or "" if it is unset or "none".
-func (r *resolver) get(keyword string) string {
-	if r.client != nil {
-		return r.resolved.get(keyword)
+// resolve looks up the settings for the login that weir will use, and sets the user if it is not weir's default.
+func (r *resolver) resolve(h *Host) (err error) {
+	user := h.User
+	if user == "" && !r.isHop {
+		named, err := r.client.namesUser(r.alias)
+		if err != nil {
+			return err
+		}
+		if !named {
+			r.resolved, err = r.client.query(destination{defaultUser, r.alias})
+			return err
+		}
 	}
-	value, err := r.config.Get(r.alias, keyword)
-	if err != nil || strings.EqualFold(value, "none") {
-		return ""
-	}
-	return value
+	r.resolved, err = r.client.query(destination{user, r.alias})
+	h.User = cmp.Or(user, r.resolved.get("User"))
+	return err
 }
 
 func (r *resolver) complete(h Host, jumps bool) (Host, error) {
 	h.SSHConfigFile = r.file
 	base := h
-	steps := []func(*Host) error{r.address, r.hostKeys, r.identity}
-	if r.client != nil {
-		resolved, err := r.client.query(destination{h.User, r.alias})
-		if err != nil {
-			return Host{}, err
-		}
-		r.resolved = resolved
-		steps = []func(*Host) error{r.address, r.knownHostsFiles, r.hostKeys, r.identityFiles, r.identity}
-	}
+	steps := []func(*Host) error{r.resolve, r.address, r.knownHostsFiles, r.hostKeys, r.agent, r.identityFiles}
 	switch {
 	case jumps && h.Jump == nil:
 		steps = append(steps, func(h *Host) error { return r.jump(h, base) })
@@ -123,7 +113,7 @@ func (r *resolver) complete(h Host, jumps bool) (Host, error) {
 		}
 	}
 	for _, keyword := range unsupportedKeywords {
-		if value := r.get(keyword); value != "" && !(r.client != nil && slices.Contains(followedFiles, keyword)) {
+		if value := r.resolved.get(keyword); value != "" {
 			r.note("ignoring unsupported option %s %s", keyword, value)
 		}
 	}
@@ -131,100 +121,45 @@ func (r *resolver) complete(h Host, jumps bool) (Host, error) {
 }
 
 func (r *resolver) address(h *Host) (err error) {
-	if name := r.get("HostName"); name != "" {
-		if r.client == nil { // otherwise ssh -G has already expanded the tokens
-			name, err = r.expand(name, *h)
-		}
-		if h.Address = name; err != nil {
-			return err
-		}
-	}
-	if port := r.get("Port"); port != "" && h.Port == 0 {
+	h.Address = cmp.Or(r.resolved.get("HostName"), h.Address)
+	if port := r.resolved.get("Port"); port != "" && h.Port == 0 {
 		if h.Port, err = strconv.Atoi(port); err != nil || h.Port < 1 || h.Port > 65535 {
 			return fmt.Errorf("invalid port %s: must be between 1 and 65535", port)
 		}
 	}
-	h.User = cmp.Or(h.User, r.get("User"))
 	return nil
 }
 
 // hostKeys fills in the host key settings. It never disables verification, regardless of the configuration.
 func (r *resolver) hostKeys(h *Host) (err error) {
-	h.HostKeyAlias = cmp.Or(h.HostKeyAlias, r.get("HostKeyAlias"))
-	strict := strings.ToLower(r.get("StrictHostKeyChecking"))
+	h.HostKeyAlias = cmp.Or(h.HostKeyAlias, r.resolved.get("HostKeyAlias"))
+	strict := strings.ToLower(r.resolved.get("StrictHostKeyChecking"))
 	strict = cmp.Or(map[string]string{"true": "yes", "false": "no"}[strict], strict) // ssh -G prints true and false
 	if strict != "" && strict != "yes" && strict != "ask" {
 		r.note("ignoring StrictHostKeyChecking %s: host keys are always verified", strict)
 	}
-	if h.RevokedHostKeys, err = r.expand(r.get("RevokedHostKeys"), *h); err != nil {
-		return err
-	}
-	if h.HostKey != "" || h.KnownHosts != "" || h.InsecureIgnoreHostKey {
-		return nil
-	}
-	files := strings.Fields(cmp.Or(r.get("UserKnownHostsFile"), "~/.ssh/known_hosts ~/.ssh/known_hosts2"))
-	h.KnownHosts, err = r.first("UserKnownHostsFile", files, *h)
+	h.RevokedHostKeys, err = r.expand(r.resolved.get("RevokedHostKeys"), *h)
 	return err
 }
 
-// identity fills in the private key file and the agent settings.
-func (r *resolver) identity(h *Host) (err error) {
-	h.IdentitiesOnly = h.IdentitiesOnly || strings.EqualFold(r.get("IdentitiesOnly"), "yes")
-	switch socket := r.get("IdentityAgent"); {
-	case socket == "" || h.AgentSocket != "":
-	case socket == "SSH_AUTH_SOCK":
-		h.Agent = true
+// agent fills in the agent's settings. As with ssh, an agent that is unavailable is skipped.
+func (r *resolver) agent(h *Host) (err error) {
+	h.IdentitiesOnly = h.IdentitiesOnly || strings.EqualFold(r.resolved.get("IdentitiesOnly"), "yes")
+	socket := strings.Join(r.resolved["identityagent"], "")
+	switch {
+	case h.AgentSocket != "":
+	case socket == "none" && h.Agent:
+	case isVariable(socket): // read at each login, because the path changes between sessions
+		h.AgentSocket = socket
 	default:
-		h.Agent = true
-		if h.AgentSocket, err = r.expand(socket, *h); err != nil {
-			return err
-		}
+		h.AgentSocket, err = r.expand(socket, *h)
 	}
-	if h.PrivateKey != "" || h.PrivateKeyFile != "" {
-		return nil
-	}
-	var files []string
-	if r.client == nil {
-		if files, err = r.config.GetAll(r.alias, "IdentityFile"); err != nil {
-			return err
-		}
-	}
-	if len(files) == 0 {
-		files = []string{"~/.ssh/id_ed25519", "~/.ssh/id_ecdsa", "~/.ssh/id_rsa"}
-		if h.Agent || h.Password != "" {
-			return nil // do not add a default key if an agent or a password is configured
-		}
-	}
-	h.PrivateKeyFile, err = r.first("IdentityFile", files, *h)
 	return err
 }
 
-// first returns the first of files that exists. If none does, it returns the first one, so that a later error
-// names the missing file.
-func (r *resolver) first(keyword string, files []string, h Host) (string, error) {
-	found, all := "", []string{}
-	for _, file := range files {
-		if strings.EqualFold(file, "none") {
-			continue
-		}
-		path, err := r.expand(file, h)
-		if err != nil {
-			return "", fmt.Errorf("%s: %w", keyword, err)
-		}
-		all = append(all, path)
-		if !exists(path) && !exists(path+".pub") { // a .pub file is enough, because an agent may have the private key
-			continue
-		}
-		if found == "" {
-			found = path
-		} else if r.get(keyword) != "" {
-			r.note("ignoring %s %s: only the first existing file, %s, is used", keyword, path, found)
-		}
-	}
-	if found == "" && len(all) > 0 {
-		found = all[0]
-	}
-	return found, nil
+// isVariable reports whether the value of IdentityAgent has the form $NAME.
+func isVariable(socket string) bool {
+	return strings.HasPrefix(socket, "$") && !strings.HasPrefix(socket, "${")
 }
 
 func exists(path string) bool {
@@ -235,10 +170,11 @@ func exists(path string) bool {
 // jump applies ProxyCommand or ProxyJump. The last host in the list of ProxyJump connects to the machine, and the first
 // is reached according to its own entry in the configuration.
 func (r *resolver) jump(h *Host, login Host) error {
-	if command := r.proxyCommand(); command != "" {
+	// Of ProxyCommand and ProxyJump, ssh -G prints only the first in the file, even if it is "none".
+	if command := r.resolved.get("ProxyCommand"); command != "" {
 		return r.useProxyCommand(h, command)
 	}
-	list := r.proxyJump()
+	list := r.resolved.get("ProxyJump")
 	if list == "" {
 		return nil
 	}
@@ -256,7 +192,7 @@ func (r *resolver) jump(h *Host, login Host) error {
 		}
 		next.inheritLogin(login)
 		next.Jump = h.Jump
-		on := resolver{SSHConfig: r.SSHConfig, alias: alias, depth: r.depth}
+		on := resolver{SSHConfig: r.SSHConfig, alias: alias, depth: r.depth, isHop: true}
 		if next, err = on.complete(next, i == 0); err != nil {
 			return fmt.Errorf("jump host %s: %w", alias, err)
 		}

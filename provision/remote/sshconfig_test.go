@@ -2,9 +2,7 @@ package remote_test
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -51,7 +49,7 @@ Host direct
     ProxyJump none
     ProxyCommand none
 Host by-agent
-    IdentityAgent ~/agent.socket
+    IdentityAgent HOME/agent.socket
 Match host matched.*
     User matched
 Host *
@@ -79,13 +77,16 @@ func home(t *testing.T, config string) (dir, file string) {
 	return dir, file
 }
 
-// withoutSSH hides the ssh client, which forces the use of the built-in parser.
-func withoutSSH(t testing.TB) { t.Setenv("PATH", "") }
-
 func read(t *testing.T, config string) (*remote.SSHConfig, string) {
 	t.Helper()
-	withoutSSH(t)
+	child.Program(t, "ssh")
 	dir, file := home(t, config)
+	for name, text := range map[string]string{
+		".ssh/known hosts": "", ".ssh/prod key.pub": "", ".ssh/two-cert.pub": "", "known/system": "",
+		".ssh/more": "Host included\n  HostName %h.example.org\n  User anna\n",
+	} {
+		writeTo(t, filepath.Join(dir, name), text)
+	}
 	c, err := remote.ReadSSHConfig(file, dir)
 	if err != nil {
 		t.Fatal(err)
@@ -132,7 +133,7 @@ func TestComplete_FillsHostFromConfig(t *testing.T) {
 		},
 		"with ProxyJump none": {"direct", remote.Host{}, remote.Host{Address: "direct", User: "everybody"}},
 		"by the socket of an agent": {
-			"by-agent", remote.Host{}, remote.Host{Address: "by-agent", User: "everybody", Agent: true, AgentSocket: dir + "/agent.socket", PrivateKeyFile: "none"},
+			"by-agent", remote.Host{}, remote.Host{Address: "by-agent", User: "everybody", AgentSocket: dir + "/agent.socket"},
 		},
 		"in a block that matches its name": {"matched.org", remote.Host{}, remote.Host{Address: "matched.org", User: "matched"}},
 	} {
@@ -193,46 +194,6 @@ func TestComplete_BuildsJumpHostChain(t *testing.T) {
 	}
 }
 
-// TestComplete_MatchesOpenSSH compares the resolved settings with the settings that OpenSSH derives from the same file.
-func TestComplete_MatchesOpenSSH(t *testing.T) {
-	ssh := child.Program(t, "ssh")
-	c, dir := read(t, typicalConfig)
-	for _, alias := range []string{"unknown", "db-1", "db-2", "quoted", "10.0.0.1", "10.0.0.9", "gate", "far", "direct", "matched.org"} {
-		t.Run(alias, func(t *testing.T) {
-			out, err := exec.CommandContext(t.Context(), ssh, "-G", "-F", filepath.Join(dir, ".ssh", "config"), alias).Output()
-			if err != nil {
-				t.Fatal(err)
-			}
-			theirs := map[string]string{}
-			for line := range strings.Lines(string(out)) {
-				key, value, _ := strings.Cut(strings.TrimSpace(line), " ")
-				if _, has := theirs[key]; !has {
-					theirs[key] = value
-				}
-			}
-			h := complete(t, c, remote.Host{}, alias)
-			port := h.Port
-			if port == 0 {
-				port = 22
-			}
-			for key, got := range map[string]string{
-				"hostname": h.Address, "port": strconv.Itoa(port), "user": h.User,
-				"hostkeyalias": h.HostKeyAlias,
-			} {
-				if want := theirs[key]; got != want {
-					t.Errorf("%s: got %q, OpenSSH has %q", key, got, want)
-				}
-			}
-			if named := theirs["identityfile"]; strings.HasPrefix(named, dir) && named != h.PrivateKeyFile {
-				t.Errorf("got key %s, OpenSSH has %s", h.PrivateKeyFile, named)
-			}
-			if (h.Jump != nil) != (theirs["proxyjump"] != "" && theirs["proxyjump"] != "none") {
-				t.Errorf("got jump hosts %q, OpenSSH has %q", h.JumpOption(), theirs["proxyjump"])
-			}
-		})
-	}
-}
-
 func TestComplete_ReportsUnsupportedSettings(t *testing.T) {
 	for name, test := range map[string]struct {
 		config string
@@ -242,16 +203,13 @@ func TestComplete_ReportsUnsupportedSettings(t *testing.T) {
 		"an unknown proxy token":     {"ProxyCommand nc %d", `unknown token "%d"`, true},
 		"a proxy that passes an fd":  {"ProxyCommand nc -F %h %p\n  ProxyUseFdpass yes", "ProxyUseFdpass is not supported", true},
 		"standard input as a proxy":  {"ProxyCommand -", "ProxyCommand - is not supported", true},
-		"a loop of jump hosts":       {"ProxyJump db", "for a loop", true},
-		"a jump host without a name": {"ProxyJump me@", "ProxyJump is missing a host name", true},
-		"an invalid jump host port":  {"ProxyJump gate:ssh", `invalid port "ssh"`, true},
-		"an invalid port":            {"Port 70000", "invalid port 70000: must be between", true},
+		"a loop of jump hosts":       {"ProxyJump b\nHost b\nProxyJump db", "for a loop", true},
+		"an invalid port":            {"Port 70000", "line 2: Bad port '70000'", true},
 		"a token":                    {"IdentityFile ~/%C", "unsupported token %C", true},
-		"a variable that is not set": {"UserKnownHostsFile ${WEIR_NOT_SET}/known", "not set", true},
+		"a variable that is not set": {"IdentityFile ${WEIR_NOT_SET}/key", "not set", true},
 		"host key checking disabled": {"StrictHostKeyChecking no", "host keys are always verified", false},
-		"a certificate":              {"CertificateFile ~/cert", "ignoring unsupported option CertificateFile ~/cert", false},
+		"a certificate":              {"CertificateFile ~/cert\nGlobalKnownHostsFile HOME/known/system", "", false},
 		"ciphers":                    {"Ciphers aes128-ctr", "ignoring unsupported option Ciphers aes128-ctr", false},
-		"two existing keys":          {"IdentityFile HOME/.ssh/gate\nIdentityFile HOME/.ssh/id_ecdsa", "only the first existing file", false},
 		"an option of a jump host":   {"ProxyJump other\nHost other\nCiphers aes128-ctr", "host other: ignoring unsupported option Ciphers aes128-ctr", false},
 		"only supported options":     {"User fams\nServerAliveInterval 3\nLogLevel DEBUG", "", false},
 	} {
@@ -269,41 +227,24 @@ func TestComplete_ReportsUnsupportedSettings(t *testing.T) {
 	}
 }
 
-func TestReadSSHConfig_RejectsUnsupportedFiles(t *testing.T) {
-	withoutSSH(t)
-	for name, config := range map[string]string{
-		"Match exec":     "Match exec true\n User x\n",
-		"Match user":     "Match user anna\n User x\n",
-		"oversized file": strings.Repeat("# frames\n", 200_000),
-	} {
-		t.Run(name, func(t *testing.T) {
-			dir, file := home(t, config)
-			if _, err := remote.ReadSSHConfig(file, dir); err == nil || !strings.Contains(err.Error(), file) {
-				t.Errorf("got %v, want an error that names %s", err, file)
-			}
-		})
+func TestComplete_RejectsOptionAsHost(t *testing.T) {
+	c, _ := read(t, typicalConfig)
+	if _, _, err := c.Complete(remote.Host{}, "-oProxyCommand=false"); err == nil {
+		t.Error("an option was taken for a host")
 	}
 }
 
-func FuzzSSHConfig(f *testing.F) {
-	withoutSSH(f) // the real ssh would run "Match exec" commands from the fuzzed input
-	f.Add(typicalConfig, "far")
-	f.Add("Host *\nProxyJump [", "x")
-	f.Add("Host *\nProxyJump a@b:1,,ssh://c\nIdentityFile %", "x")
-	f.Fuzz(func(t *testing.T, config, alias string) {
-		if strings.Contains(strings.ToLower(config), "include") {
-			return // Include would read other files
-		}
-		file := filepath.Join(t.TempDir(), "config")
-		if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		c, err := remote.ReadSSHConfig(file, "/nowhere")
-		if err != nil {
-			return
-		}
-		if h, _, err := c.Complete(remote.Host{Address: alias}, alias); err == nil && (h.Port < 0 || h.Port > 65535) {
-			t.Errorf("got port %d of\n%s", h.Port, config)
-		}
-	})
+func TestReadSSHConfig_RejectsOversizedFile(t *testing.T) {
+	dir, file := home(t, strings.Repeat("# frames\n", 200_000))
+	if _, err := remote.ReadSSHConfig(file, dir); err == nil || !strings.Contains(err.Error(), file) {
+		t.Errorf("got %v, want an error that names %s", err, file)
+	}
+}
+
+func TestReadSSHConfig_NamesMissingPackage(t *testing.T) {
+	t.Setenv("PATH", "")
+	dir, file := home(t, typicalConfig)
+	if _, err := remote.ReadSSHConfig(file, dir); err == nil || !strings.Contains(err.Error(), "openssh-client") {
+		t.Errorf("got %v, want an error that names openssh-client", err)
+	}
 }

@@ -171,6 +171,11 @@ const loaderFailed = 125
 // works whether or not sudo consumed the password.
 const startMark = "weir-script"
 
+// defineSync makes `sync FILE` in a script flush only that file. The sync of uutils flushes every disk instead, which
+// includes a broker's logs and waits for a hung mount. Ubuntu, which has uutils, installs GNU's as gnusync. A script
+// passes "${weir_sync:-sync}" to programs such as find.
+const defineSync = `if weir_sync=$(command -v gnusync); then sync() { "$weir_sync" "$@"; }; fi; `
+
 // loader returns a shell program that reads a line with a length from stdin, and then exactly that many bytes of
 // script. It evaluates them in the current shell, and leaves the rest of stdin for the script. It does not depend on
 // the script, so it can start earlier; see spare.go.
@@ -187,6 +192,7 @@ const startMark = "weir-script"
 func loader(marked bool) string {
 	var b strings.Builder
 	b.WriteString(`echo "$1"; shift; PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin; export PATH; `)
+	b.WriteString(defineSync)
 	if marked {
 		fmt.Fprintf(&b, `IFS= read -r weir; [ "$weir" = %s ] || IFS= read -r weir; `, startMark)
 		fmt.Fprintf(&b, `[ "$weir" = %s ] || { echo "script was not received" >&2; exit %d; }; `, startMark, loaderFailed)
