@@ -63,7 +63,7 @@ var (
 // Read is the inverse of [State]: it recovers the operating system settings from a machine's files. texts maps
 // each path to the file's content. Every setting in the result has either a value or Keep.
 func Read(texts map[string]string) OS {
-	sysctls := texts["/etc/sysctl.d/60-weir-"+Component+".conf"]
+	sysctls := texts[machine.Sysctl{Minimum: true}.Path(Component)] + texts[machine.Sysctl{}.Path(Component)]
 	return OS{
 		OpenFiles:            settingIn(openFilesLine, texts[limitsPath]),
 		MaxMapCount:          settingIn(regexp.MustCompile(`(?m)^`+regexp.QuoteMeta(maxMapCount)+` = (\S+)$`), sysctls),

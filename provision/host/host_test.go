@@ -28,9 +28,21 @@ func managedSettings(s machine.State) []string {
 	return all
 }
 
+// A file that sorts before the distribution's lets a higher value win at boot.
+func TestState_OnlyDefaultMapCountIsMinimum(t *testing.T) {
+	for value, want := range map[string]string{"": "00-", "262144": "00-", "131072": "60-", "2000000": "60-"} {
+		sysctls := OS{MaxMapCount: value}.Sysctls()
+		c := sysctls[slices.IndexFunc(sysctls, func(c machine.Sysctl) bool { return c.Key == maxMapCount })]
+		if !strings.Contains(c.Path(Component), want) || c.SatisfiedBy("1048576") != (want == "00-") || c.SatisfiedBy("65530") {
+			t.Errorf("maxMapCount %q: got %+v in %s, want the file %s", value, c, c.Path(Component), want)
+		}
+	}
+}
+
 func TestState_KeepSkipsSetting(t *testing.T) {
 	all := []string{
-		"/etc/security/limits.d/60-weir.conf", "/etc/systemd/system/weir-hugepages.service", "/etc/needrestart/conf.d/weir.conf", "/etc/sysctl.d/60-weir-host.conf",
+		"/etc/security/limits.d/60-weir.conf", "/etc/systemd/system/weir-hugepages.service", "/etc/needrestart/conf.d/weir.conf",
+		"/etc/sysctl.d/00-weir-host.conf", "/etc/sysctl.d/60-weir-host.conf",
 		"/sys/kernel/mm/transparent_hugepage/enabled=madvise", "vm.max_map_count=262144", "vm.swappiness=1", "weir-hugepages.service",
 	}
 	without := func(parts ...string) []string {
@@ -45,8 +57,8 @@ func TestState_KeepSkipsSetting(t *testing.T) {
 	}{
 		{"the defaults set everything", OS{}, all},
 		{"open files", OS{OpenFiles: Keep}, without("limits.d")},
-		{"memory maps", OS{MaxMapCount: Keep}, without("max_map_count")},
-		{"swapping", OS{Swappiness: Keep}, without("swappiness")},
+		{"memory maps", OS{MaxMapCount: Keep}, without("max_map_count", "00-weir")},
+		{"swapping", OS{Swappiness: Keep}, without("swappiness", "60-weir-host")},
 		{"huge pages, with the unit that sets them at boot", OS{TransparentHugePages: Keep}, without("hugepage")},
 		{"both sysctls, leaving no empty file", OS{MaxMapCount: Keep, Swappiness: Keep}, without("max_map_count", "swappiness", "sysctl.d")},
 		{"everything", keepAll, []string{"/etc/needrestart/conf.d/weir.conf"}},

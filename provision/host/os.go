@@ -44,6 +44,9 @@ const (
 	hugePages   = "/sys/kernel/mm/transparent_hugepage/enabled"
 )
 
+// defaultMaxMapCount is a minimum, because Debian 13 and Ubuntu 24.04 have 1048576.
+const defaultMaxMapCount = "262144"
+
 // HugePagesUnit is the unit that configures transparent huge pages at boot. A unit is needed because the
 // setting is not a sysctl.
 const HugePagesUnit = "weir-hugepages.service"
@@ -57,7 +60,8 @@ func (o OS) WithDefaults() OS {
 		field *string
 		value string
 	}{
-		{&o.OpenFiles, "100000"}, {&o.MaxMapCount, "262144"}, {&o.Swappiness, "1"}, {&o.TransparentHugePages, "madvise"},
+		{&o.OpenFiles, "100000"}, {&o.MaxMapCount, defaultMaxMapCount},
+		{&o.Swappiness, "1"}, {&o.TransparentHugePages, "madvise"},
 	} {
 		if *f.field == "" {
 			*f.field = f.value
@@ -92,7 +96,9 @@ func (o OS) Sysctls() []machine.Sysctl {
 	o = o.WithDefaults()
 	var all []machine.Sysctl
 	for _, c := range []machine.Sysctl{
-		{Key: hugePages, Value: o.TransparentHugePages}, {Key: maxMapCount, Value: o.MaxMapCount}, {Key: swappiness, Value: o.Swappiness},
+		{Key: hugePages, Value: o.TransparentHugePages},
+		{Key: maxMapCount, Value: o.MaxMapCount, Minimum: o.MaxMapCount == defaultMaxMapCount},
+		{Key: swappiness, Value: o.Swappiness},
 	} {
 		if c.Value != Keep {
 			all = append(all, c)

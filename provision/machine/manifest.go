@@ -83,7 +83,7 @@ func (s State) Manifest() Manifest {
 		m.Links = append(m.Links, r.Link())
 		m.Releases = append(m.Releases, r.Dir())
 	}
-	if f, ok := s.sysctlFile(); ok {
+	for _, f := range s.sysctlFiles() {
 		m.Files = append(m.Files, f.Path)
 	}
 	return m.union(m)

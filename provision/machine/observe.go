@@ -114,11 +114,7 @@ stat -f --printf='%%n\t%%a\t%%S\n' -- "$@" 2>/dev/null
 
 // AllFiles returns s.Files plus the files that weir derives from the state.
 func (s State) AllFiles() []File {
-	files := s.Files
-	if f, ok := s.sysctlFile(); ok {
-		files = append(files[:len(files):len(files)], f)
-	}
-	return files
+	return append(slices.Clip(s.Files), s.sysctlFiles()...)
 }
 
 // PendingPath returns the path of the marker for a service that has not been restarted since a watched file

@@ -220,6 +220,11 @@ func TestDiff(t *testing.T) {
 		}, []string{"remove stranger /etc/weir/kafka/notes"}},
 		{"a kernel setting is restored", func(_ *State, is *Observed) { is.Sysctls["vm.swappiness"] = "60" },
 			[]string{"change sysctl vm.swappiness"}},
+		{"a higher value satisfies a minimum", func(want *State, is *Observed) {
+			want.Sysctls = []Sysctl{{Key: "vm.max_map_count", Value: "262144", Minimum: true}}
+			*is = settled(*want)
+			is.Sysctls["vm.max_map_count"] = "1048576"
+		}, nil},
 		{"a kernel setting that the kernel does not have is left alone", func(_ *State, is *Observed) { delete(is.Sysctls, "vm.swappiness") }, nil},
 		{"a boot-time unit is enabled but not started", func(w *State, is *Observed) {
 			w.Services[0].AtBoot = true

@@ -2,6 +2,8 @@ package machine
 
 import (
 	"fmt"
+	"slices"
+	"strconv"
 	"strings"
 
 	"weir/provision/remote"
@@ -14,6 +16,28 @@ type Sysctl struct {
 	// does not restore values under /sys at boot, so the component must add a unit that does.
 	Key   string
 	Value string
+	// Minimum is true if Value is an integer, and any higher value is left alone.
+	Minimum bool
+}
+
+// SatisfiedBy reports whether the setting needs no change on a machine that has the given value.
+func (c Sysctl) SatisfiedBy(value string) bool {
+	want := strings.Join(strings.Fields(c.Value), " ")
+	if !c.Minimum {
+		return value == want
+	}
+	has, err := strconv.ParseInt(value, 10, 64)
+	least, _ := strconv.ParseInt(want, 10, 64)
+	return err == nil && has >= least
+}
+
+// Path returns the path of the file that persists a component's setting across reboots. Of several files, the last by
+// name wins, so a minimum comes before those of the distribution and the administrator.
+func (c Sysctl) Path(component string) string {
+	if c.Minimum {
+		return "/etc/sysctl.d/00-weir-" + component + ".conf"
+	}
+	return "/etc/sysctl.d/60-weir-" + component + ".conf"
 }
 
 func observeSysctls(b *strings.Builder, s State) {
@@ -29,19 +53,21 @@ func observeSysctls(b *strings.Builder, s State) {
 	fmt.Fprintf(b, "echo @sysctls\ngrep -s '' /dev/null %s\n", remote.QuoteAll(files...))
 }
 
-// SysctlPath returns the path of the file that persists the component's kernel settings across reboots.
-func (s State) SysctlPath() string { return "/etc/sysctl.d/60-weir-" + s.Component + ".conf" }
-
-// sysctlFile returns the file that restores the kernel settings at boot, and whether there are any settings to
-// put in it.
-func (s State) sysctlFile() (File, bool) {
-	var b strings.Builder
+// sysctlFiles returns the files that restore the kernel settings at boot.
+func (s State) sysctlFiles() (files []File) {
 	for _, c := range s.Sysctls {
-		if !belowSys(c.Key) {
-			fmt.Fprintf(&b, "%s = %s\n", c.Key, c.Value)
+		if belowSys(c.Key) {
+			continue
 		}
+		path := c.Path(s.Component)
+		i := slices.IndexFunc(files, func(f File) bool { return f.Path == path })
+		if i < 0 {
+			i = len(files)
+			files = append(files, File{Path: path, Owner: "root", Group: "root", Mode: 0o644})
+		}
+		files[i].Content += c.Key + " = " + c.Value + "\n"
 	}
-	return File{Path: s.SysctlPath(), Owner: "root", Group: "root", Mode: 0o644, Content: b.String()}, b.Len() > 0
+	return files
 }
 
 func belowSys(key string) bool { return strings.HasPrefix(key, "/sys/") }
@@ -73,7 +99,7 @@ func (d *differ) sysctls() {
 		return // the kernel belongs to the host; the file is still written for reference
 	}
 	for _, c := range d.want.Sysctls {
-		if is, ok := d.is.Sysctls[c.Key]; ok && is != strings.Join(strings.Fields(c.Value), " ") {
+		if is, ok := d.is.Sysctls[c.Key]; ok && !c.SatisfiedBy(is) {
 			d.add(Step{Phase: Stage, Action: Change, Kind: "sysctl", Target: c.Key, Detail: is + " -> " + c.Value, sysctl: &c})
 		}
 	}
@@ -84,7 +110,7 @@ func (d *drift) sysctls() {
 		return
 	}
 	for _, c := range d.want.Sysctls {
-		if is, ok := d.is.Sysctls[c.Key]; ok && is != strings.Join(strings.Fields(c.Value), " ") {
+		if is, ok := d.is.Sysctls[c.Key]; ok && !c.SatisfiedBy(is) {
 			d.add("sysctl", c.Key, is, c.Value)
 		}
 	}

@@ -72,7 +72,7 @@ func (s observation) overriddenAtBoot(c machine.Sysctl) (last bootSetting, ok bo
 		}
 	}
 	for _, name := range sortedKeys(files) {
-		if name <= path.Base(s.combinedState().SysctlPath()) {
+		if name <= path.Base(c.Path(s.combinedState().Component)) {
 			continue
 		}
 		for _, set := range files[name].sets {
@@ -81,5 +81,5 @@ func (s observation) overriddenAtBoot(c machine.Sysctl) (last bootSetting, ok bo
 			}
 		}
 	}
-	return last, last.key != "" && last.value != strings.Join(strings.Fields(c.Value), " ")
+	return last, last.key != "" && !c.SatisfiedBy(last.value)
 }

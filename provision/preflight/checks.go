@@ -199,7 +199,7 @@ func checkKernel(s observation, r *Result) {
 			r.advise(s, fmt.Sprintf("%s will be reset to %s at the next boot, because line %d of %s overrides weir's setting", c.Key, other.value, other.line, other.file),
 				"the declared "+c.Key+" = "+c.Value, "remove that line, or set the same value under os in the stack file")
 		}
-		if is, ok := s.observed.Sysctls[c.Key]; ok && is != c.Value {
+		if is, ok := s.observed.Sysctls[c.Key]; ok && !c.SatisfiedBy(is) {
 			differ = append(differ, fmt.Sprintf("%s is %s instead of %s", c.Key, reply.Clip(is), c.Value))
 		}
 	}

@@ -49,7 +49,7 @@ done
 sync`
 
 // installedPaths lists the paths that an installation writes to.
-const installedPaths = `/etc/weir /etc/weir-mounts* /opt/weir /var/lib/weir /var/log/weir /etc/systemd/system/weir-* /etc/systemd/system/*.wants/weir-* /etc/needrestart/conf.d/weir.conf /etc/sysctl.d/60-weir-* /etc/security/limits.d/60-weir*`
+const installedPaths = `/etc/weir /etc/weir-mounts* /opt/weir /var/lib/weir /var/log/weir /etc/systemd/system/weir-* /etc/systemd/system/*.wants/weir-* /etc/needrestart/conf.d/weir.conf /etc/sysctl.d/*-weir-* /etc/security/limits.d/60-weir*`
 
 // leftoversScript lists anything left over from an installation. After a wipe it must print nothing.
 const leftoversScript = `ls -d ` + installedPaths + ` 2>/dev/null || true

@@ -134,7 +134,7 @@ var sshCases = []sshCase{
 }
 
 // resetHost is a script that removes the files that weir installs on every machine.
-const resetHost = "rm -rf /var/lib/weir /etc/weir /etc/weir-mounts* " + limitsFile + " /etc/sysctl.d/60-weir-host.conf /etc/systemd/system/weir-*; systemctl daemon-reload"
+const resetHost = "rm -rf /var/lib/weir /etc/weir /etc/weir-mounts* " + limitsFile + " /etc/sysctl.d/*-weir-host.conf /etc/systemd/system/weir-*; systemctl daemon-reload"
 
 // The cases that run up first delete a managed file and then check that it was restored, because a no-op run
 // would prove little.

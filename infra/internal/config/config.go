@@ -168,6 +168,7 @@ type SSH struct {
 	Agent bool `yaml:"agent"`
 	// Config is the path of an OpenSSH client configuration, usually ~/.ssh/config, which supplies any settings
 	// not given here. Each machine is looked up by its `sshAddress` or `address`, as with `ssh ADDRESS`.
+	// It requires the OpenSSH client.
 	// A `ProxyCommand` cannot expand a host or user with shell metacharacters, use `ProxyUseFdpass`, or prompt under
 	// the Pulumi CLI. Optional.
 	Config string `yaml:"config"`
@@ -234,6 +235,7 @@ type OS struct {
 	// It does not apply to services; for the brokers, set `kafka.openFiles`. Defaults to `100000`.
 	OpenFiles Tunable `yaml:"openFiles"`
 	// MaxMapCount is the value of `vm.max_map_count`. A broker needs two memory maps per log segment.
+	// The default is a minimum, which leaves a higher value unchanged; weir sets any other value exactly.
 	// Defaults to `262144`.
 	MaxMapCount Tunable `yaml:"maxMapCount"`
 	// Swappiness is the value of `vm.swappiness`, from 0 to 100. Swapping can make a broker's session time out.

@@ -228,7 +228,7 @@ func observedRelease(r machine.Release, o machine.Observed) string {
 func showSysctls(s machine.State, o machine.Observed, shown map[string]string) {
 	for _, c := range s.Sysctls {
 		observed, ok := o.Sysctls[c.Key]
-		if o.Facts.Container || !ok {
+		if o.Facts.Container || !ok || c.SatisfiedBy(observed) {
 			observed = c.Value
 		}
 		shown[c.Key] = observed
