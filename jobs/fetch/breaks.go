@@ -58,7 +58,7 @@ func (r *Reader) checkLog(ctx context.Context, chunk Chunk, gone *OffsetError) (
 	case gone == nil:
 	case !gone.Diverged && r.pos.Next < start:
 		return r.cross(&Break{Intact: r.pos.Next}, start, noEpoch, Trail{}), nil
-	case gone.LogEnd < r.pos.Next && r.epoch != noEpoch && r.epoch < r.pos.LeaderEpoch:
+	case gone.LogEnd < r.pos.Next && r.leaderIsOutdated():
 		return Chunk{}, fmt.Errorf("the leader's epoch %d is outdated, and its log ends at %d", r.epoch, gone.LogEnd)
 	case gone.epochEnded:
 		newFrom = gone.LogEnd
@@ -89,6 +89,16 @@ func (r *Reader) checkLog(ctx context.Context, chunk Chunk, gone *OffsetError) (
 		newFrom = found.firstChanged
 	}
 	return r.locate(ctx, found, min(start, newFrom), newFrom, epoch)
+}
+
+// leaderIsOutdated reports whether the connection may lead to a former leader, whose short log proves no loss. If every
+// broker confirms its lower epoch, the cluster's metadata was recovered from an older copy instead.
+func (r *Reader) leaderIsOutdated() bool {
+	if r.epoch == noEpoch || r.epoch >= r.pos.LeaderEpoch {
+		return false
+	}
+	leader, agreed := kafkaclient.AgreedLeader(r.client, r.pos.Topic, r.pos.Partition)
+	return !agreed || leader.Epoch != r.epoch
 }
 
 // checkTopic asks the leader for the topic's ID.

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/IBM/sarama"
 
@@ -22,35 +23,46 @@ type follower struct {
 	pos    Position
 	// read holds the values and the breaks.
 	read []string
+	// skipsGrace makes the reader act on an invalid offset without waiting for endGrace.
+	skipsGrace bool
 }
 
 func newFollower(t *testing.T) *follower {
 	f := &follower{t: t, broker: fetchtest.NewBroker(t)}
 	f.broker.Do(func() { f.broker.Create("t", 1) })
-	client, err := sarama.NewClient([]string{f.broker.Address()}, kafkaclient.Config("test", kafkaclient.Version{}))
+	f.connect()
+	topic, err := kafkaclient.Describe(f.client, "t")
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = client.Close() })
-	topic, err := kafkaclient.Describe(client, "t")
-	if err != nil {
-		t.Fatal(err)
-	}
-	f.client = client
 	f.pos = Position{Topic: "t", TopicID: topic.ID, LeaderEpoch: noEpoch}
 	return f
 }
 
+// connect replaces the client.
+func (f *follower) connect() {
+	client, err := sarama.NewClient([]string{f.broker.Address()}, kafkaclient.Config("test", kafkaclient.Version{}))
+	if err != nil {
+		f.t.Fatal(err)
+	}
+	f.t.Cleanup(func() { _ = client.Close() })
+	f.client = client
+}
+
 // after changes the log, appends the value, and reads up to it.
-func (f *follower) after(change func(*fetchtest.Log), time int64, value string) error {
+func (f *follower) after(change func(*fetchtest.Log), at int64, value string) error {
 	f.broker.Do(func() {
 		change(f.broker.Log("t", 0))
-		f.broker.Log("t", 0).Append(time, value)
+		f.broker.Log("t", 0).Append(at, value)
 	})
 	ctx, cancel := context.WithCancel(f.t.Context())
 	defer cancel()
 	chunks, done := make(chan Chunk), make(chan error, 1)
-	go func() { done <- NewReader(f.client, f.pos, slog.New(slog.DiscardHandler)).Run(ctx, chunks) }()
+	reader := NewReader(f.client, f.pos, slog.New(slog.DiscardHandler))
+	if f.skipsGrace {
+		reader.outOfRangeSince = time.Unix(1, 0)
+	}
+	go func() { done <- reader.Run(ctx, chunks) }()
 	for len(f.read) == 0 || f.read[len(f.read)-1] != value {
 		select {
 		case err := <-done:
@@ -135,6 +147,36 @@ func TestReader_SkipsLostRecordsThatReturn(t *testing.T) {
 	}
 	if got, want := strings.Join(f.read, " "), "[1,1) x [1,4) y"; err != nil || got != want {
 		t.Errorf("got %q and %v, want %q", got, err, want)
+	}
+}
+
+func TestReader_ContinuesAfterLoweredEpoch(t *testing.T) {
+	for name, c := range map[string]struct {
+		end  int64
+		want string
+	}{
+		"a complete log": {4, "y z"},
+		"a shorter log":  {1, "[1,1) y z"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			f := newFollower(t)
+			f.broker.Do(func() { f.broker.Log("t", 0).Elect(5) })
+			f.readABCD()
+			lower := func(l *fetchtest.Log) {
+				l.Truncate(c.end)
+				l.Elect(2)
+			}
+			if err := f.after(lower, 8, "y"); !errors.Is(err, ErrEpochLowered) {
+				t.Fatalf("got %v after %q, want %v", err, f.read, ErrEpochLowered)
+			}
+			f.connect()
+			f.skipsGrace = true
+			err := f.after(unchanged, 9, "z")
+			if got := strings.Join(f.read, " "); err != nil || got != c.want {
+				t.Errorf("with a new client: got %q and %v, want %q", got, err, c.want)
+			}
+		})
 	}
 }
 

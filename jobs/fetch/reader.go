@@ -29,6 +29,9 @@ const (
 	maxThrottle = time.Second
 )
 
+// ErrEpochLowered means that only a new client can find the partition's leader. A job exits, and systemd restarts it.
+var ErrEpochLowered = errors.New("the leader epoch has decreased, as after a quorum recovery, so the client must restart")
+
 // OffsetError reports that a partition's log does not contain the next offset to read, or the record before it.
 // Either retention deleted the records, or the log was truncated or replaced.
 type OffsetError struct {
@@ -123,8 +126,8 @@ func (r *Reader) Unresponsive(now time.Time) time.Duration {
 }
 
 // Run sends chunks to out until ctx is canceled, in which case it returns ctx.Err(), or until it cannot
-// continue, as after [ErrReplaced]. Transient errors, such as a missing leader or a failed connection, are
-// logged and retried indefinitely.
+// continue, as after [ErrReplaced] or [ErrEpochLowered].
+// Transient errors, such as a missing leader or a failed connection, are logged and retried indefinitely.
 func (r *Reader) Run(ctx context.Context, out chan<- Chunk) error {
 	r.crosses = true
 	return r.runUntil(ctx, out, math.MaxInt64)
@@ -300,6 +303,11 @@ func (r *Reader) recover(ctx context.Context, err error) error {
 	}
 	r.disconnect()
 	r.failures++
+	if r.failures >= kafkaclient.SuspectAfter {
+		if _, hidden := kafkaclient.HiddenLeader(r.client, r.pos.Topic, r.pos.Partition); hidden {
+			return fmt.Errorf("topic %s partition %d: %w", r.pos.Topic, r.pos.Partition, ErrEpochLowered)
+		}
+	}
 	if err.Error() != r.lastLogged {
 		r.lastLogged = err.Error()
 		r.log.Warn("fetch failed, retrying", "offset", r.pos.Next, "error", err)

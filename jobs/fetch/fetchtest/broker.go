@@ -213,7 +213,7 @@ func (b *Broker) metadata(request *kmsg.MetadataRequest, r *kmsg.MetadataRespons
 			t.TopicID = found.id
 			for p, l := range found.logs {
 				t.Partitions = append(t.Partitions, kmsg.MetadataResponseTopicPartition{
-					Partition: int32(p), LeaderEpoch: l.Epoch, Replicas: []int32{0}, ISR: []int32{0},
+					Partition: int32(p), Leader: l.Leader, LeaderEpoch: l.Epoch, Replicas: []int32{0}, ISR: []int32{0},
 				})
 			}
 		}

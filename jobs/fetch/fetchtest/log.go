@@ -10,6 +10,8 @@ type Log struct {
 	// Start is the log start offset, and Epoch the current leader epoch.
 	Start int64
 	Epoch int32
+	// Leader is the leader's ID in the metadata. The broker's own ID is 0, and it lists no other.
+	Leader int32
 
 	batches []storedBatch
 	// epochs holds the first offset of each leader epoch.

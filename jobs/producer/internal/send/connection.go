@@ -42,7 +42,7 @@ type connection interface {
 
 // leader connects to a partition's leader. After a failure, it refreshes the metadata first.
 type leader interface {
-	connect(failed bool) (connection, error)
+	connect(failures int) (connection, error)
 }
 
 // partition implements leader for a real cluster.
@@ -54,8 +54,8 @@ type partition struct {
 	old    bool // whether the brokers predate record batches
 }
 
-func (p partition) connect(failed bool) (connection, error) {
-	if failed {
+func (p partition) connect(failures int) (connection, error) {
+	if failures > 0 {
 		// The error may concern another partition. An error for this one surfaces below.
 		_ = p.client.RefreshMetadata(p.topic)
 	}
@@ -66,11 +66,11 @@ func (p partition) connect(failed bool) (connection, error) {
 		}
 		return &legacyConn{p, broker}, nil
 	}
-	leader, err := p.findLeader()
+	address, err := p.leaderAddress(failures)
 	if err != nil {
 		return nil, err
 	}
-	conn, err := kafkaclient.Dial(leader.Addr(), p.client.Config())
+	conn, err := kafkaclient.Dial(address, p.client.Config())
 	if err != nil {
 		return nil, err
 	}
@@ -80,6 +80,19 @@ func (p partition) connect(failed bool) (connection, error) {
 		return nil, err
 	}
 	return newProduceConn(p, conn, version, p.client.Config()), nil
+}
+
+func (p partition) leaderAddress(failures int) (string, error) {
+	if failures >= kafkaclient.SuspectAfter {
+		if leader, hidden := kafkaclient.HiddenLeader(p.client, p.topic, p.id); hidden {
+			return leader.Address, nil
+		}
+	}
+	leader, err := p.findLeader()
+	if err != nil {
+		return "", err
+	}
+	return leader.Addr(), nil
 }
 
 func (p partition) findLeader() (*sarama.Broker, error) {

@@ -85,7 +85,7 @@ func (w *Writer) send(b *Batch) error {
 // prepare connects if necessary and assigns the batch its sequence number.
 func (w *Writer) prepare(b *Batch) (err error) {
 	if w.conn == nil {
-		if w.conn, err = w.leader.connect(w.failures > 0); err != nil {
+		if w.conn, err = w.leader.connect(w.failures); err != nil {
 			return err
 		}
 	}

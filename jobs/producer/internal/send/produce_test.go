@@ -44,7 +44,7 @@ func listen(t testing.TB, answer func() sarama.KError) *listener {
 	return b
 }
 
-func (l *listener) connect(bool) (connection, error) {
+func (l *listener) connect(int) (connection, error) {
 	config := Config("test", kafkaclient.Version{})
 	config.ApiVersionsRequest = false
 	conn, err := kafkaclient.Dial(l.Addr().String(), config)
@@ -116,7 +116,7 @@ func (l *listener) batchSize(request []byte) int {
 func TestProduceConn_SendsBatchesAndDecodesResponses(t *testing.T) {
 	codes := []sarama.KError{sarama.ErrNoError, sarama.ErrNotEnoughReplicas}
 	l := listen(t, func() sarama.KError { code := codes[0]; codes = codes[1:]; return code })
-	c, err := l.connect(false)
+	c, err := l.connect(0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -152,7 +152,7 @@ func TestProduceConn_SendsBatchesAndDecodesResponses(t *testing.T) {
 
 func TestProduceConn_CloseFailsInFlightRequests(t *testing.T) {
 	l := listen(t, func() sarama.KError { select {} }) // never respond
-	c, err := l.connect(false)
+	c, err := l.connect(0)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -54,7 +54,7 @@ const (
 	numFaults
 )
 
-func (r *replica) connect(bool) (connection, error) {
+func (r *replica) connect(int) (connection, error) {
 	c := &fakeConn{replica: r, requests: make(chan request, maxInFlight), broken: make(chan struct{}), done: make(chan struct{})}
 	go c.serve()
 	return c, nil
