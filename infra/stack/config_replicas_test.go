@@ -1,10 +1,12 @@
 package stack_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
 	"weir/infra/stack"
+	"weir/provision/problem"
 )
 
 func TestWarnings_TopicNeedsAllReplicas(t *testing.T) {
@@ -68,5 +70,36 @@ func TestWarnings_ProducerOnCompactedTopic(t *testing.T) {
 		if !strings.HasPrefix(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("brokers %s, topic %s: got %q, want %q", c.brokers, c.topic, got, c.want)
 		}
+	}
+}
+
+func TestUnsafe_InternalTopicWithFewReplicas(t *testing.T) {
+	const path = `kafka.config["offsets.topic.replication.factor"]`
+	for name, c := range map[string]struct {
+		kafka           string
+		unsafe, warning bool
+	}{
+		"three of three": {"config: {offsets.topic.replication.factor: 3}", false, false},
+		"one of three":   {"config: {offsets.topic.replication.factor: 1}", true, false},
+		"one of one":     {"brokers: {a: 0}, config: {offsets.topic.replication.factor: 1}", false, false},
+		"adopted":        {"adopt: true, config: {offsets.topic.replication.factor: 1}", false, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			src := source("test")
+			src.Cluster = []byte(`{ssh: {agent: true, insecureIgnoreHostKey: true}, zookeeper: {},
+machines: [{name: a, address: 10.0.0.1}, {name: b, address: 10.0.0.2}, {name: c, address: 10.0.0.3}],
+kafka: {allowAnonymous: true, ` + c.kafka + `}}`)
+			config, err := stack.Parse(src)
+			if err != nil {
+				t.Fatal(err)
+			}
+			matches := func(p problem.Problem) bool { return p.Path == path && strings.Contains(p.Message, "ops verify") }
+			if got := slices.ContainsFunc(config.Unsafe(), matches); got != c.unsafe {
+				t.Errorf("got the problems %v, want a rejection: %t", config.Unsafe(), c.unsafe)
+			}
+			if got := slices.ContainsFunc(config.Warnings(), matches); got != c.warning {
+				t.Errorf("got the warnings %v, want one: %t", config.Warnings(), c.warning)
+			}
+		})
 	}
 }

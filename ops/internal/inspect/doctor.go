@@ -36,9 +36,9 @@ func (a commands) doctorCommand() *cobra.Command {
 		Short: "Diagnose problems with this host, the stack, the machines and the brokers",
 		Long: `Check this host, the stack, and the connections to each machine and to the brokers, and run the
 read-only checks of "ops verify". Problems are listed in the order in which to fix them, each with a
-suggested fix. A machine whose service fails also gets the checks of "ops preflight". In a secured
-cluster, it also lists the requests that were denied in the last hour, and the lines of the stack file
-that would allow them.
+suggested fix. A machine whose service fails also gets the checks of "ops preflight", and its
+files are compared as by "ops drift". In a secured cluster, it also lists the requests that were
+denied in the last hour, and the lines of the stack file that would allow them.
 
 This command makes no changes and works even when other commands fail. It exits with 0 if no
 problems are found, and with 10 otherwise.`,
@@ -126,6 +126,9 @@ func (a commands) diagnoseCluster(ctx context.Context, r *doctor.Report, s *opsc
 	a.checkQuorum(ctx, r, s, update != nil)
 	r.Disks(found) // a full disk can cause all the following problems
 	r.Causes(checks)
+	if !changing && a.Inventory == "" {
+		r.ChangedFiles(ctx, found, a.changedFiles)
+	}
 	r.DynamicSettings(ctx, s, found)
 	r.EmptyDirs(ctx, s, found.Machines)
 	r.Cluster(ctx, s, found.Kafka)

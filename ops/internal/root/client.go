@@ -22,8 +22,9 @@ const clientVariable = "WEIR_CLIENT_CONFIG"
 // worksAsClient reports whether a command, given as its words after "ops", needs only Kafka. Moving replicas or leaders needs the
 // declared brokers and the record of runs.
 func worksAsClient(words []string) bool {
+	stackOnly := []string{"reassign", "balance", "elect", "recover"}
 	return len(words) > 0 && slices.Contains([]string{"topic", "group", "console", "transaction"}, words[0]) &&
-		(len(words) < 2 || words[0] != "topic" || !slices.Contains([]string{"reassign", "balance", "elect"}, words[1]))
+		(len(words) < 2 || words[0] != "topic" || !slices.Contains(stackOnly, words[1]))
 }
 
 func addClientFlags(root *cobra.Command, a *app.App) {

@@ -16,6 +16,7 @@ func (a commands) topicCommand() *cobra.Command {
 	return app.Subcommands(c,
 		a.listTopicsCommand(), a.describeTopicCommand(), a.createTopicCommand(), a.alterTopicCommand(),
 		a.deleteTopicCommand(), a.deleteRecordsCommand(), a.reassignTopicsCommand(), a.electLeadersCommand(),
+		a.recoverTopicsCommand(),
 	)
 }
 

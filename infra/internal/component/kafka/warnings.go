@@ -22,6 +22,7 @@ func (Component) Warn(c config.Config, w *component.Warnings) {
 	w.Quorum = append(quorumWarnings(k), w.Quorum...) // during a migration, the KRaft quorum comes before the ensemble
 	w.Brokers = slices.Concat(w.Brokers, unusedSecretWarnings(c), validate.PlaintextSecrets("kafka", k.JVMOptions), ineffectiveSettingWarnings(k, "kafka", k.Config), replicaCountWarnings(k), listenerWarnings(c))
 	checkAnonymous(c, w)
+	checkInternalReplicas(c, w)
 	for i, o := range k.Overrides {
 		w.Brokers = slices.Concat(w.Brokers, validate.PlaintextSecrets(overridePath(i), o.JVMOptions), ineffectiveSettingWarnings(k, overridePath(i), o.Config))
 	}

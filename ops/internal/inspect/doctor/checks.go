@@ -8,6 +8,9 @@ import (
 	"weir/provision/message/hint"
 )
 
+// ensembleFirst is the fix for the consequences of an ensemble that has lost its data.
+const ensembleFirst = "fix ZooKeeper's data first, as described above"
+
 // Causes records the findings of the health checks that must be fixed before any service is started: broken connections,
 // frozen processes, damaged files, harmful settings, and deleted topics, which a repair would recreate empty.
 func (r *Report) Causes(checks report.Report) {
@@ -34,6 +37,10 @@ func (r *Report) Causes(checks report.Report) {
 				r.blocked = "end the wait first, as described above"
 			case report.HarmfulSetting:
 				r.add("cluster", "settings", Bad, describe(f), fixOf(f))
+			case report.LostEnsemble:
+				r.add("cluster", "zookeeper", Bad, f.Found, f.Next)
+				r.blocked = ensembleFirst
+				r.ensembleLost = true
 			case report.MissingTopic:
 				r.add("cluster", c.Name, Bad, f.Found, fixOf(f))
 			}
@@ -99,7 +106,7 @@ func (r *Report) explains(f report.Finding) bool {
 	switch f.Kind {
 	case report.Frozen, report.WaitingNode, report.Disconnected, report.DamagedFile, report.HarmfulSetting, report.MissingTopic, report.OfflinePartition, report.UnfinishedRestore:
 		return true
-	case report.UnusableJava, report.StaleAddress:
+	case report.UnusableJava, report.StaleAddress, report.LostEnsemble:
 		return true
 	}
 	if f.Cause {

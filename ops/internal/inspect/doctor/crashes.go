@@ -121,6 +121,12 @@ func (r *Report) crashFix(name string, dirs []string, cause string, exit unit.Ex
 	if r.isUnfit(name) {
 		return fixMachineFirst
 	}
+	if r.ensembleLost && len(dirs) > 0 {
+		return ensembleFirst
+	}
+	if slices.Contains(r.drifted, name) {
+		return "restore the changed files first, as described above"
+	}
 	on := inventory.Machine{Name: name}
 	for _, dir := range dirs {
 		replica := regexp.MustCompile(` (` + regexp.QuoteMeta(path.Clean(dir)) + `/[\w.-]+-\d+)(?:/([\w.-]+))?(?: |$)`).FindStringSubmatch(cause)

@@ -65,6 +65,10 @@ type Report struct {
 	diagnosedJobs []string
 	// damaged lists the machines with a damaged file.
 	damaged []string
+	// drifted lists the machines on which a crashed service has a changed file.
+	drifted []string
+	// ensembleLost is true if ZooKeeper does not have the brokers' cluster id.
+	ensembleLost bool
 	// unfit lists the machines that fail a preflight check, or whose Java cannot start a server.
 	unfit []string
 	// blocked is the fix for the consequences of a broken connection or a frozen process. It is empty if there is neither.

@@ -27,6 +27,8 @@ func (r *Report) Services(found status.Status, changing bool) {
 		fix = "correct the mounts as described above, then run `ops repair`"
 	case r.quorumLost():
 		fix = "restore the quorum first, as described above"
+	case r.ensembleLost:
+		fix = ensembleFirst
 	case len(r.fullDisks) > 0: // a server in a crash loop can appear to be starting or running
 		fix = freeDiskFirst + ", then run `ops repair`"
 	case len(r.crashing) > 0 && !slices.ContainsFunc(stopped, needsStart):

@@ -31,9 +31,6 @@ const (
 	// maxNamedPartitions limits how many partitions a message lists, because one lost broker can affect
 	// hundreds.
 	maxNamedPartitions = 5
-	// internalReplicas is the expected replication factor of Kafka's internal topics if there are enough
-	// brokers.
-	internalReplicas = 3
 )
 
 // checkPartitions passes if every partition, also of an internal topic, has a leader, has all replicas
@@ -246,7 +243,7 @@ func sizeWarning(name string, t topicSettings) string {
 // evalInternal reports internal topics with too few replicas. If they were created while there was only one
 // broker, losing that broker loses the committed offsets, the transaction state and the list of client certificates.
 func evalInternal(c inventory.Cluster, topics []status.Topic) (f []report.Finding) {
-	want := min(internalReplicas, len(c.Kafka.Brokers))
+	want := internaltopic.Replicas(len(c.Kafka.Brokers))
 	for _, t := range topics {
 		if (t.Internal || t.Name == clientcert.Topic) && len(t.Observed) > 0 && t.ReplicationFactor < want {
 			f = append(f, report.Finding{

@@ -40,7 +40,7 @@ func checkTopics(ctx context.Context, c *checker, r *recorder) {
 	var topics []status.Topic
 	var s settings
 	var k *status.Kafka
-	var orphans []orphan.Topic
+	var orphans orphan.Result
 	var uncompared error
 	var comparison sync.WaitGroup
 	comparison.Go(func() { orphans, uncompared = c.findOrphans(ctx) })

@@ -78,29 +78,35 @@ func evalMemberData(all zookeeper.Inspection) (f []report.Finding) {
 
 // findOrphans returns the topics that ZooKeeper has lost. It returns none while the members differ, because the result would
 // depend on the member that responds.
-func (c *checker) findOrphans(ctx context.Context) ([]orphan.Topic, error) {
+func (c *checker) findOrphans(ctx context.Context) (orphan.Result, error) {
 	if c.cluster.ZooKeeper == nil || c.IsKRaft() {
-		return nil, nil
+		return orphan.Result{}, nil
 	}
 	admin, err := c.KafkaAdmin(kafka.VersionOrDefault(c.cluster.Kafka.Version))
 	if err != nil {
-		return nil, err
+		return orphan.Result{}, err
 	}
 	defer admin.Close()
 	found, err := orphan.Find(ctx, admin)
-	if len(found.Topics) == 0 {
-		return nil, err
+	if len(found.Topics) == 0 && found.Loss == nil {
+		return found, err
 	}
 	if differ := zookeeper.CheckAgreement(ctx, c.Session, found.Ensemble); differ != nil {
 		cause, _ := hint.Split(differ.Error())
-		return nil, errors.New(cause)
+		return orphan.Result{}, errors.New(cause)
 	}
-	return found.Topics, err
+	return found, err
 }
 
 // reportOrphans records the orphaned topics, and returns the other findings of the check without those about the same topics.
-func (c *checker) reportOrphans(r *recorder, orphans []orphan.Topic, others []report.Finding) []report.Finding {
-	for _, t := range orphans {
+func (c *checker) reportOrphans(r *recorder, orphans orphan.Result, others []report.Finding) []report.Finding {
+	if loss := orphans.Loss; loss != nil {
+		return []report.Finding{{
+			Kind: report.LostEnsemble, Machine: strings.Join(brokerMachines(c.cluster), ", "), Found: loss.String(),
+			Expected: "the brokers' cluster id and topics in ZooKeeper", Next: loss.Fix(), Cause: true, Persistent: true,
+		}}
+	}
+	for _, t := range orphans.Topics {
 		next := strings.Join(t.Fixes(), "; alternatively, ")
 		if !t.Served() && !slices.ContainsFunc(c.cluster.Topics, func(declared inventory.Topic) bool { return declared.Name == t.Name }) {
 			r.warn(t.String() + "; " + next)

@@ -93,7 +93,7 @@ func (s script) listReplicaDirs() {
 	s.row("broker", c.id, strings.Join(c.zooKeeper, ","))
 	if d := s.machine.dirs[c.dir]; d != nil {
 		for _, name := range slices.Sorted(maps.Keys(d.logs)) {
-			s.row("replica", c.dir+"/"+name, 0, "", 0, d.logs[name])
+			s.row("replica", c.dir+"/"+name, "")
 		}
 	}
 }

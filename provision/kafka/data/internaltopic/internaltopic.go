@@ -75,6 +75,15 @@ func Is(name string) bool {
 	return known || Reserved(name)
 }
 
+// Policy returns the cleanup policy that an internal topic needs, or "" for any other topic.
+func Policy(name string) string {
+	k, _ := kindOf(name)
+	return k.policy
+}
+
+// Replicas returns the replication factor that Kafka's internal topics need in a cluster of that size.
+func Replicas(brokers int) int { return min(3, brokers) }
+
 // CheckPolicy returns an error if a new topic does not set the cleanup policy that its owner needs.
 func CheckPolicy(name string, config map[string]string) error {
 	if k, known := kindOf(name); known && strings.TrimSpace(config[policyKey]) != k.policy {

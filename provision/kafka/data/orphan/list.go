@@ -23,16 +23,14 @@ var (
 
 	// These admit only characters that are safe in a printed command. replicaName excludes the suffixes -delete, -future and -stray.
 	replicaName   = regexp.MustCompile(`^([\w.-]+)-(\d{1,9})$`)
-	topicID       = regexp.MustCompile(`^[\w-]{22}$`)
+	validID       = regexp.MustCompile(`^[\w-]{22}$`)
 	connectString = regexp.MustCompile(`^([\w.:,\[\]-]+)(/[\w./-]*)?$`)
 )
 
 // replica is a partition's directory on a broker.
 type replica struct {
-	machine, logDir, topicID string
-	broker, partition        int32
-	// These show which replica of a partition is the most complete.
-	epoch, offset, bytes int64
+	machine, dir, topicID string
+	broker, partition     int32
 }
 
 // listing holds the replicas of the brokers that are in ZooKeeper mode.
@@ -40,7 +38,9 @@ type listing struct {
 	// ensemble is their zookeeper.connect. It has no addresses if there is no such broker.
 	ensemble registry.Registry
 	machines []string
-	byTopic  map[string][]replica
+	// clusterIDs lists the distinct ids in their log directories.
+	clusterIDs []string
+	byTopic    map[string][]replica
 	// err is the error of the first machine that could not be read.
 	err error
 }
@@ -71,11 +71,13 @@ func (l *listing) add(machine, output string) {
 			if m := connectString.FindStringSubmatch(f[2]); m != nil {
 				l.ensemble.ZooKeeper, l.ensemble.Chroot = strings.Split(m[1], ","), strings.TrimSuffix(m[2], "/")
 			}
-		case f[0] == "replica" && len(f) == 6:
+		case f[0] == "cluster" && len(f) == 2 && validID.MatchString(f[1]) && !slices.Contains(l.clusterIDs, f[1]):
+			l.clusterIDs = append(l.clusterIDs, f[1])
+		case f[0] == "replica" && len(f) == 3:
 			if m := replicaName.FindStringSubmatch(path.Base(f[1])); m != nil && m[1] != "__cluster_metadata" {
 				l.byTopic[m[1]] = append(l.byTopic[m[1]], replica{
-					machine: machine, logDir: remote.Plain(path.Dir(f[1])), topicID: topicID.FindString(f[3]), broker: broker, partition: int32(number(m[2])),
-					epoch: number(f[4]), offset: number(f[5]), bytes: number(f[2]),
+					machine: machine, dir: f[1], topicID: validID.FindString(f[2]),
+					broker: broker, partition: int32(number(m[2])),
 				})
 			}
 		}

@@ -1,4 +1,5 @@
-// Package orphan finds the topics whose replicas are on the brokers' disks although ZooKeeper has lost their znodes.
+// Package orphan finds the topics whose replicas are on the brokers' disks although ZooKeeper has lost their znodes,
+// and restores those.
 //
 // The brokers keep serving such a topic until they restart. A new topic with its name gets another id, for which the brokers
 // reject the old directories. In KRaft mode, a broker renames such directories itself.
@@ -66,6 +67,10 @@ type Result struct {
 	Topics []Topic
 	// Ensemble lists the addresses in the brokers' zookeeper.connect.
 	Ensemble []string
+	// Loss is nil unless ZooKeeper has lost all its data. Only [Find] sets it.
+	Loss *Loss
+
+	listing listing
 }
 
 // Find compares ZooKeeper with the disks of the client's machines. If a machine cannot be read, it returns the others' topics and an
@@ -74,14 +79,20 @@ type Result struct {
 // Kafka creates a topic's znode before its directories, and renames them before it deletes the znode. A directory that is listed both
 // before and after its znode is found missing therefore belongs to no creation or deletion in progress.
 func Find(ctx context.Context, admin *cluster.Admin) (Result, error) {
-	return FindWith(ctx, admin, func([]string) {})
+	r, err := FindWith(ctx, admin, func([]string) {})
+	loss, unknown := r.listing.loss(ctx)
+	if loss != nil {
+		r.Loss = loss
+		return r, nil // the brokers cannot run, which explains any error
+	}
+	return r, cmp.Or(err, unknown)
 }
 
 // FindWith is like [Find], and passes [Result.Ensemble] to a function before it queries that ensemble.
 func FindWith(ctx context.Context, admin *cluster.Admin, onEnsemble func(addresses []string)) (Result, error) {
 	first := list(ctx, admin)
 	onEnsemble(first.ensemble.ZooKeeper)
-	r := Result{Ensemble: first.ensemble.ZooKeeper}
+	r := Result{Ensemble: first.ensemble.ZooKeeper, listing: first}
 	suspects, err := first.orphans(ctx)
 	if err != nil || len(suspects) == 0 {
 		return r, cmp.Or(err, first.err)
@@ -119,7 +130,7 @@ func (l listing) orphans(ctx context.Context) (map[string]Topic, error) {
 			replicas = rejected(replicas, a)
 		}
 		if len(replicas) > 0 {
-			all[name] = Topic{Name: name, replicas: replicas, newID: topicID.FindString(a.TopicID), listing: l}
+			all[name] = Topic{Name: name, replicas: replicas, newID: validID.FindString(a.TopicID), listing: l}
 		}
 	}
 	return all, nil
@@ -150,7 +161,9 @@ func CheckCreate(ctx context.Context, admin *cluster.Admin, name string) error {
 		return err
 	}
 	found, err := Find(ctx, admin)
-	if i := slices.IndexFunc(found.Topics, func(t Topic) bool { return t.Name == name }); i >= 0 {
+	if found.Loss != nil {
+		err = found.Loss.Err()
+	} else if i := slices.IndexFunc(found.Topics, func(t Topic) bool { return t.Name == name }); i >= 0 {
 		err = found.Topics[i].Err()
 	} else if errors.As(err, new(*remote.ConnectError)) {
 		return nil

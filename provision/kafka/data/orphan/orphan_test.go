@@ -25,9 +25,10 @@ func shell(t *testing.T, dir, script string) string {
 	return string(out)
 }
 
-// findIn lists two brokers in dir, of which the second has more records of topic a.b. ZooKeeper has topic a.b-0, and the given znodes.
-func findIn(t *testing.T, dir string, znodes map[string]string) map[string]Topic {
+// listIn lists two brokers in dir, which have the topics a.b and a.b-0. ZooKeeper has the second, and the given znodes.
+func listIn(t *testing.T, dir string, znodes map[string]string) (listing, *registrytest.Ensemble) {
 	ensemble := &registrytest.Ensemble{}
+	ensemble.Put("/k/brokers/topics", "")
 	ensemble.Put("/k/brokers/topics/a.b-0", "{}")
 	for path, data := range znodes {
 		ensemble.Put(path, data)
@@ -36,13 +37,17 @@ func findIn(t *testing.T, dir string, znodes map[string]string) map[string]Topic
 	for _, id := range []string{"1", "2"} {
 		l.add("m"+id, shell(t, dir, "unit=u id="+id+`
 			printf 'broker.id=%s\nlog.dirs=%s\nzookeeper.connect=z:2181/k\n' $id "$PWD/$id" >config
-			for r in a.b-0 a.b-0-0 x-0.1f-delete x-0.1f-stray; do mkdir -p $id/$r; : >$id/$r/0.log; done
+			for r in a.b-0 a.b-0-0 x-0.1f-delete x-0.1f-stray; do mkdir -p $id/$r; : >>$id/$r/0.log; done
 			printf 'version: 0\ntopic_id: `+oldID+`' >$id/a.b-0/partition.metadata
-			printf '0\n2\n0 0\n7 5\n' >$id/a.b-0/leader-epoch-checkpoint
-			printf '0\n1\na.b 0 %s0\n' $id >$id/recovery-point-offset-checkpoint
+			printf 'broker.id=%s\ncluster.id=`+oldID+`\n' $id >$id/meta.properties
 			systemctl() { echo "ExecStart={ path=/kafka-server-start.sh ; argv[]=/kafka-server-start.sh $PWD/config ; }"; }
 			`+listScript))
 	}
+	return l, ensemble
+}
+
+func findIn(t *testing.T, dir string, znodes map[string]string) map[string]Topic {
+	l, _ := listIn(t, dir, znodes)
 	found, err := l.orphans(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -70,14 +75,8 @@ func TestOrphans_RealShell(t *testing.T) {
 func TestFixes_RealShell(t *testing.T) {
 	dir := t.TempDir()
 	topic := findIn(t, dir, nil)["a.b"]
-	commands, _, _ := strings.Cut(topic.restoreScript(), " | ")
-	want := strings.ReplaceAll(`create T {"version":3,"topic_id":"`+oldID+`","partitions":{"0":[1,2]}}
-create T/partitions -
-create T/partitions/0 -
-create T/partitions/0/state {"version":1,"controller_epoch":1,"leader_epoch":8,"leader":2,"isr":[2]}
-`, " T", " /k/brokers/topics/a.b")
-	if got := shell(t, dir, commands); got != want {
-		t.Errorf("got the commands\n%swant\n%s", got, want)
+	if got := topic.Fixes()[0]; !strings.Contains(got, "`ops topic recover a.b`") {
+		t.Errorf("got the fix %q, want ops topic recover", got)
 	}
 	topic.replicas = topic.replicas[:1]
 	if got := shell(t, dir, strings.ReplaceAll(topic.setAsideScript(), machine.AsideDir, "aside")+"; ls aside/*"); got != "a.b-0\n" {

@@ -148,6 +148,8 @@ const (
 	// WaitingNode is a node that its start check holds back.
 	WaitingNode
 	MissingTopic
+	// LostEnsemble is a ZooKeeper ensemble without the brokers' cluster id.
+	LostEnsemble
 	OfflinePartition
 	UnfinishedRestore
 	// TopicDrift is a setting of a declared topic that differs from the declaration.

@@ -33,6 +33,7 @@ type node struct {
 // ZooKeeper request and error codes (ZooDefs.OpCode, KeeperException.Code).
 const (
 	opCreate, opDelete, opExists, opGet, opSet, opSync, opPing, opChildren, opClose = 1, 2, 3, 4, 5, 9, 11, 12, -11
+	opMulti                                                                         = 14
 	noNode, nodeExists                                                              = -101, -110
 )
 
@@ -113,6 +114,9 @@ func (e *Ensemble) handle(op int32, in *message) (code int32, out message) {
 	if op == opPing || op == opClose {
 		return 0, nil
 	}
+	if op == opMulti {
+		return 0, e.createAll(in)
+	}
 	at := in.takeText()
 	if op == opSync {
 		return 0, *out.text(at)
@@ -144,6 +148,29 @@ func (e *Ensemble) handle(op int32, in *message) (code int32, out message) {
 		out.texts(e.children(at))
 	}
 	return 0, *out.stat(n)
+}
+
+// createAll serves a transaction that only creates new znodes, each with one ACL entry.
+func (e *Ensemble) createAll(in *message) (out message) {
+	for {
+		op := in.takeInt()
+		done := (*in)[0]
+		*in = (*in)[1:]
+		in.takeInt() // the error code
+		out = append(*out.int(op), done)
+		out.int(0)
+		if done == 1 {
+			return out
+		}
+		at := in.takeText()
+		e.Put(at, in.takeText())
+		in.takeInt() // the number of entries
+		in.takeInt() // the permissions
+		in.takeText()
+		in.takeText()
+		in.takeInt() // the flags
+		out.text(at)
+	}
 }
 
 func (e *Ensemble) children(at string) (names []string) {
