@@ -115,6 +115,8 @@ type User struct {
 	Quotas map[string]float64 `json:"quotas,omitempty"`
 	// Declared is true if the stack file declares the user, or a job that authenticates as the user.
 	Declared bool `json:"declared"`
+	// External is true if another stack manages the user, according to externalUsers.
+	External bool `json:"external,omitempty"`
 	// OfBrokers is true if this is the inter-broker user, which ops also uses to authenticate.
 	OfBrokers bool `json:"ofBrokers,omitempty"`
 	// externalAuth is true if the cluster has custom listeners, which may authenticate the user by other means.
@@ -141,6 +143,9 @@ func Users(ctx context.Context, s *opsconn.Session) ([]User, error) {
 		return nil, err
 	}
 	all := merge(rules, passwords, quotas, s.Cluster.Users)
+	for i := range all {
+		all[i].External = s.Cluster.IsExternalUser(all[i].Name)
+	}
 	if len(s.Cluster.Kafka.Listeners) == 0 {
 		return all, nil
 	}

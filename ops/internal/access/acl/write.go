@@ -51,7 +51,10 @@ func WriteUsers(w io.Writer, all []User, style table.Style) error {
 		text    string
 	}{
 		{func(u User) bool { return len(u.Passwords) > 1 }, "an old password remains valid until you revoke it with `ops user password NAME --revoke-old`"},
-		{func(u User) bool { return !u.Declared && !u.OfBrokers }, "undeclared users are not deleted automatically; to delete one, run `ops user delete NAME`"},
+		{
+			func(u User) bool { return !u.Declared && !u.OfBrokers && !u.External },
+			"undeclared users are not deleted automatically; to delete one, run `ops user delete NAME`",
+		},
 	} {
 		if !slices.ContainsFunc(all, hint.applies) {
 			continue
