@@ -12,7 +12,9 @@ func TestSecurity_NothingIsOpenByAccidentWithPulumi_Soak(t *testing.T) {
 	users := s.Cluster["users"].(section)
 	s.Cluster["verify"] = true
 	s.kafka["security"], s.Cluster["users"] = nil, nil
+	s.kafka["allowAnonymous"] = true
 	s.run(t, 0, pulumiUp)
+	delete(s.kafka, "allowAnonymous")
 
 	step(t, "anonymous access fails the verification", func(t *testing.T) {
 		s.kafka["security"], s.Cluster["users"] = section{}, users

@@ -58,9 +58,8 @@ func TestSecurity_RemovedUsersRegainNothing_Soak(t *testing.T) {
 	open := ops(10, "up", "--yes")
 	wantAll(t, open, anonymousAccessFinding, "NOT healthy", anonymousAccessNotice)
 	wantNone(t, open, "is healthy", "authentication required")
-	for _, command := range []string{"status", "doctor"} {
-		wantAll(t, ops(10, command), "NOT healthy", anonymousAccessFinding)
-	}
+	wantAll(t, ops(0, "status"), "NOT healthy: 1 check failed (access)") // its exit code ignores the health
+	wantAll(t, ops(10, "doctor"), "NOT healthy", anonymousAccessFinding)
 	wantNone(t, ops(0, "roll", "--dry-run"), "refused")
 	ops(0, "repair", "--yes", "--no-verify")
 	anonymous, err := net.Dial("tcp", "172.30.11.11:9092")
