@@ -37,8 +37,9 @@ type Cluster struct {
 	variables []string
 }
 
-// New starts a cluster for a test, and returns once it is ready for clients. The cluster is removed when the test ends or its
-// process is killed. After a failure, the test's log gets the brokers' latest log lines and the requests that ACLs denied.
+// New starts a cluster for a test, and returns once it is ready for clients. The cluster is removed when the
+// test ends or its process is killed, or kept for the next run with [Options.Reuse]. After a failure, the test's log
+// gets the brokers' latest log lines and the requests that ACLs denied.
 func New(t testing.TB, o Options) *Cluster {
 	t.Helper()
 	if o.Say == nil {
@@ -60,7 +61,7 @@ func New(t testing.TB, o Options) *Cluster {
 }
 
 // Start starts a cluster and returns once it is ready for clients. The cluster is removed by Close, or when the process
-// ends. Canceling ctx interrupts only the start.
+// ends. With [Options.Reuse], it is kept for the next run instead. Canceling ctx interrupts only the start.
 func Start(ctx context.Context, o Options) (*Cluster, error) {
 	ops, err := filepath.EvalSymlinks(filepath.Join(programs.Dir("."), programs.Provider)) // an unrelated program is also called ops
 	if err != nil {

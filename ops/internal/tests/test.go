@@ -41,15 +41,16 @@ func (a commands) testCommand() *cobra.Command {
 		Use:   "test [flags] [-- COMMAND...]",
 		Short: "Run a command against a temporary Kafka cluster in containers",
 		Long: `Start a Kafka cluster in containers on this host, run a command, and remove the cluster whether or
-not the command succeeds. The exit status is the command's. If the cluster does not start, it
-is 1 or 2, unless --setup-exit-code names a status that the command does not use.
+not the command succeeds. --reuse keeps it for the next run instead. The exit status is the
+command's. If the cluster does not start, it is 1 or 2, unless --setup-exit-code names a status
+that the command does not use.
 
 The command receives the connection details in environment variables. KAFKA_BOOTSTRAP_SERVERS lists
 the broker addresses, and KAFKA_CLIENT_PROPERTIES is the path of a properties file for Java clients.
 With TLS, KAFKA_CA_FILE is the path of the CA certificate. With --user, KAFKA_USER, KAFKA_PASSWORD
 and KAFKA_SASL_MECHANISM are also set, and KAFKA_CLIENTS_DIR has a directory of client files for each
-user. If the command calls ops, for example ops fault kill kafka-2, that call operates on the
-temporary cluster.
+user. If the command calls ops, for example ops fault kill kafka-2, WEIR_ROOT and PULUMI_STACK make
+that call operate on the temporary cluster.
 
 A container joins the network KAFKA_DOCKER_NETWORK, and connects to KAFKA_DOCKER_BOOTSTRAP_SERVERS.
 KAFKA_CA_PEM holds the CA certificate itself. On a local engine, a container can also mount
