@@ -16,6 +16,7 @@ import (
 // testenv/e2e/suites_test.go. After a slash, it can name a step or a case, which must be a string in the same file.
 var coverage = []struct{ feature, tests string }{
 	{"Debian 13", "TestDebian13_SecuredCluster_Soak"},
+	{"uutils, sudo-rs and Java 25", "Article_ClusterMatchesToTheLetter, TestUutils_SecuredCluster_Soak"},
 	{"A virtual machine, with a power cut, a reboot and a missing disk", "TestVM_Soak"},
 	{"The `.deb` package, the getting started guide, and the `ops` commands of the GitHub pipelines", "Package_WorksWithoutCheckout, GettingStarted_RoundTrip"},
 	{"Kafka 0.8.2.1", "Article_ClusterMatchesToTheLetter"},
@@ -47,6 +48,7 @@ var coverage = []struct{ feature, tests string }{
 	{"Deleted, truncated and inaccessible files, and crash loops", "TestDamage_Files_Soak, TestDamage_DefaultStackFiles_Soak, TestDamage_Crashes_Soak"},
 	{"Restarts, maintenance and repairs with damaged brokers", "TestGates_Soak, TestDamage_DuringUpdate_Soak"},
 	{"Damaged and diverged ZooKeeper members, and deleted znodes", "TestDamage_Ensemble_Soak, TestDamage_TopicZnode_Soak, TestDamage_OnlyMember_Soak, TestVerify_BusyEnsemble_Soak"},
+	{"An ensemble that has lost all its data", "TestDamage_WholeEnsemble_Soak"},
 	{"Recovering a lost stack file or state", "Recover_RebuildsStackFileWithoutRestart, TestSecuredCluster_SurvivesStateLoss_Soak"},
 	{"Machines behind NAT, disabled forwarding and `monitoring.bind`", "CloudVM_BehindNAT"},
 	{

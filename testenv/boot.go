@@ -47,7 +47,7 @@ func (e *BootError) Error() string {
 // Unwrap returns the cause.
 func (e *BootError) Unwrap() error { return e.Err }
 
-// boot starts a container, whatever its current state. It returns once root can log in with the client key, the
+// boot starts a container, whatever its current state. It returns once k.user can log in with the client key, the
 // machine presents the expected host key, and systemd has finished booting.
 func (e *engine) boot(ctx context.Context, s Spec, netCfg netConfig, c container.InspectResponse, k keys, progress func(string)) error {
 	if c.State.Paused {
@@ -114,7 +114,7 @@ func (e *engine) waitForLogin(ctx context.Context, netCfg netConfig, id string, 
 	}
 }
 
-// tryLogin logs in as root and waits for systemd to finish booting. An open port or an sshd banner is not
+// tryLogin logs in and waits for systemd to finish booting. An open port or an sshd banner is not
 // enough, because logins are refused while a machine is booting or shutting down.
 func tryLogin(ctx context.Context, netCfg netConfig, k keys) error {
 	ctx, cancel := timeout.Limit(ctx, loginTimeout)
@@ -128,7 +128,7 @@ func tryLogin(ctx context.Context, netCfg netConfig, k keys) error {
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() }) // the x/crypto handshake does not take a context
 	defer stop()
 	c, channels, requests, err := ssh.NewClientConn(conn, address, &ssh.ClientConfig{
-		User:            "root",
+		User:            k.user,
 		Auth:            []ssh.AuthMethod{ssh.PublicKeys(k.client.signer)},
 		HostKeyCallback: ssh.FixedHostKey(k.host.signer.PublicKey()),
 	})

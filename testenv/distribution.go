@@ -1,6 +1,7 @@
 package testenv
 
 import (
+	_ "embed"
 	"fmt"
 	"maps"
 	"regexp"
@@ -20,9 +21,16 @@ type distribution struct {
 	options []string
 	// packages lists required packages that the minimal installation lacks.
 	packages []string
-	// java replaces the Java package of the package list, if the distribution does not have that one.
+	// java replaces the Java package of the package list with one or more lines.
 	java string
+	// configure is a script that runs after configure.sh.
+	configure string
+	// user is the user that can log in, if root cannot.
+	user string
 }
+
+//go:embed uutils.sh
+var uutilsScript string
 
 // debian is the default distribution.
 var debian = distribution{name: "Debian", base: "debian:bookworm-slim", suite: "bookworm"}
@@ -31,6 +39,11 @@ var debian = distribution{name: "Debian", base: "debian:bookworm-slim", suite: "
 // which is preinstalled on Ubuntu and provided by the ubuntu-keyring package elsewhere.
 var distributions = map[string]distribution{
 	"debian13": {name: "Debian 13", suffix: "-debian13", base: "debian:trixie-slim", suite: "trixie", java: "openjdk-21-jre-headless"},
+	// The tools of Ubuntu 26.04, on a system that can be built from Debian's packages.
+	"uutils": {
+		name: "Debian 13", suffix: "-uutils", base: "debian:trixie-slim", suite: "trixie",
+		java: "openjdk-25-jre-headless\nrust-coreutils\nsudo-rs", configure: uutilsScript, user: "ops",
+	},
 	"ubuntu": {
 		name: "Ubuntu", suffix: "-ubuntu", base: "ubuntu:24.04",
 		suite: "noble", packages: []string{"apt"},
@@ -56,6 +69,9 @@ var javaPackage = regexp.MustCompile(`(?m)^openjdk-.*$`)
 func (d distribution) recipeFile(name string) []byte {
 	if name == "packages" && d.java != "" {
 		return javaPackage.ReplaceAllLiteral(recipeFile(name), []byte(d.java))
+	}
+	if name == "configure.sh" {
+		return append(recipeFile(name), d.configure...)
 	}
 	return recipeFile(name)
 }

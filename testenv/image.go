@@ -184,7 +184,7 @@ func (e *engine) importImage(ctx context.Context, tree io.Reader, ref string) er
 // mmdebstrap returns a command that writes the image's root filesystem to stdout.
 func mmdebstrap(ctx context.Context, d distribution) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "mmdebstrap", d.arguments()...)
-	cmd.Env = append(os.Environ(), "WEIR_CONFIGURE="+string(recipeFile("configure.sh")), "LC_ALL=C.UTF-8")
+	cmd.Env = append(os.Environ(), "WEIR_CONFIGURE="+string(d.recipeFile("configure.sh")), "LC_ALL=C.UTF-8")
 	// On error, mmdebstrap sends SIGHUP to its process group. Run it in a separate group so that it does not
 	// kill this process.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}

@@ -47,6 +47,8 @@ type keyPair struct {
 
 // keys holds the client and host key pairs that a machine and its clients use to authenticate each other.
 type keys struct {
+	// user is the user whose login shows that the machine has booted.
+	user         string
 	client, host keyPair
 }
 
@@ -78,7 +80,7 @@ func prepareKeys(s Spec, netCfg netConfig) (keys, error) {
 	if err != nil {
 		return keys{}, fmt.Errorf("write the SSH configuration for stack %s: %w", s.Stack, err)
 	}
-	return keys{client, host}, nil
+	return keys{client: client, host: host}, nil
 }
 
 // createKeysDir creates a keys directory that Git ignores. It leaves a directory that already has files unchanged,

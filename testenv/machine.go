@@ -1,6 +1,7 @@
 package testenv
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/netip"
@@ -62,6 +63,7 @@ func Ensure(ctx context.Context, s Spec, progress func(string)) (Machine, error)
 	if err != nil {
 		return Machine{}, fmt.Errorf("machine %s: %w", s.Name, err)
 	}
+	k.user = cmp.Or(d.user, "root")
 	if err := e.boot(ctx, s, netCfg, found, k, progress); err != nil {
 		return Machine{}, fmt.Errorf("machine %s: %w", s.Name, err)
 	}

@@ -26,7 +26,7 @@ type Spec struct {
 	// Project is the directory of the project that owns the machine. If it is set, machines and networks owned
 	// by other projects are rejected; see [Spec.CheckOwner].
 	Project string
-	// Distribution is the machine's Linux distribution: "ubuntu", "debian13", or "" for Debian 12.
+	// Distribution is the machine's Linux distribution: "ubuntu", "debian13", "uutils", or "" for Debian 12.
 	Distribution string
 	// MemoryMB limits the machine's memory, in MiB; 0 means no limit.
 	MemoryMB int

@@ -127,7 +127,7 @@ unpack() {
   fi
   find "$new" -type d -exec chmod 0755 {} + # tar sets these modes last, so an interrupted upload lacks them
   # sync -f would also write a running broker's logs. Concurrent flushes share the file system's journal commits.
-  find "$new" \( -type f -o -type d \) -print0 | xargs -0 -n 16 -P 8 sync
+  find "$new" \( -type f -o -type d \) -print0 | xargs -0 -n 16 -P 8 "${weir_sync:-sync}"
   tree "$new" >"$1.tree.new"
   sync "$1.tree.new"
   mv -f "$1.tree.new" "$1.tree" # first, because a release without its fingerprint counts as modified
@@ -167,7 +167,7 @@ start() { if waiting "$1"; then launch restart "$1"; else launch start "$1"; fi;
 restart() { launch restart "$1"; }
 
 # flush_units flushes the links that decide which units start at boot, which systemctl does not do.
-flush_units() { find "$unit_dir/" -maxdepth 1 -type d -exec sync {} +; }
+flush_units() { find "$unit_dir/" -maxdepth 1 -type d -exec "${weir_sync:-sync}" {} +; }
 
 # enable UNIT
 enable() { systemctl enable --quiet --no-reload "$1"; flush_units; }

@@ -22,9 +22,14 @@ const firstBare = 11
 // Machines are reused, so tests must undo their changes.
 func bareMachine(t *testing.T, number int) testenv.Machine {
 	t.Helper()
+	archives := classes
+	if bareSystem != "" { // another Java would replace the archives
+		archives = ""
+	}
 	m, err := testenv.Ensure(t.Context(), testenv.Spec{
 		Stack: bareStack, Distribution: bareSystem, Name: fmt.Sprintf("bare-%d", number), Subnet: bareSubnet,
-		Address: bareAddress(t, firstBare+number-1), KeysDir: filepath.Join(shared.dir, "bare-keys"), Shared: classes, Disposable: true,
+		Address: bareAddress(t, firstBare+number-1), KeysDir: filepath.Join(shared.dir, "bare-keys"),
+		Shared: archives, Disposable: true,
 	}, nil)
 	if err != nil {
 		t.Fatal(err)

@@ -23,7 +23,7 @@ flock -n 9 || { rm -rf "$new"; exit 0; }
     -XX:+UseSerialGC -Xmx256m -cp "$libs/*" >"$new/output" 2>&1 9<&- || { tail -n 3 "$new/output" >&2; exit 1; }
   umask 022
   set -C
-  cat "$new/archive" >"$dir/.new.archive" && sync "$dir/.new.archive" && mv -f "$dir/.new.archive" "$archive"
+  dd if="$new/archive" bs=1M conv=fsync status=none >"$dir/.new.archive" && mv -f "$dir/.new.archive" "$archive"
 ) &
 [ "$4" = background ] || wait $!
 END

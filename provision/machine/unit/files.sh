@@ -34,7 +34,7 @@ as_user() { if [ "$own_uid" = "$uid" ]; then "$@"; else setpriv --reuid="$uid" -
 # directories that it uses in a home, so the permissions of their parents do not apply.
 accessible() {
   case $2 in /home/* | /root/* | /run/user/*) if [ -d "$2" ]; then set -- "$1" "$2/."; fi ;; esac
-  cd "${2%/*}/" && as_user test "$1" "./${2##*/}"
+  cd "${2%/*}/" && as_user sh -c 'test "$@"' sh "$1" "./${2##*/}" # the test of uutils ignores supplementary groups
   set -- $?
   cd / && return "$1"
 }

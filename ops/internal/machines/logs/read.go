@@ -137,7 +137,7 @@ func (q Query) script(units []string, follow bool) string {
 	if !follow {
 		return fmt.Sprintf("export LC_ALL=C\nexec %s --lines %d\n", before, q.Lines+1)
 	}
-	text := "export LC_ALL=C\nnow=$(date +%s%6N)\n" // in microseconds, like journal timestamps
+	text := "export LC_ALL=C\nnow=$(($(date +%s%N) / 1000))\n" // in microseconds; uutils ignores the width in %6N
 	if q.Lines > 0 {
 		text += fmt.Sprintf("%s --until \"@${now}us\" --lines %d || exit\n", before, q.Lines)
 	}

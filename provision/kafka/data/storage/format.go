@@ -118,7 +118,7 @@ for d in %[3]s; do
     mv -- "$own/$n/meta.properties" "$own/last"
     find "$own/$n" -mindepth 1 -maxdepth 1 -exec cp -a -t "$d" -- {} +
     cp -a -- "$own/last" "$d/meta.properties.new"
-    find -H "$d" -maxdepth 2 -newer "$own/properties" -exec sync -- {} +
+    find -H "$d" -maxdepth 2 -newer "$own/properties" -exec "${weir_sync:-sync}" -- {} +
     mv -- "$d/meta.properties.new" "$d/meta.properties"
   fi
   n=$((n + 1))

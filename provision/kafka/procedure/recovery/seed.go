@@ -111,7 +111,7 @@ func (r *run) stageSourceLog(ctx context.Context, user string) error {
 // a node that can start with the new voter set always has a checkpoint. Syncing the file system also protects the
 // records that a killed broker left in the page cache.
 const commitScript = prelude + "dir=%s user=%s log=%s active=%s valid=%d segment=%s batch=%s checkpoint=%s identity=%s\n" + lockDataDir + `umask 027
-put() { as_user tee -- "$1.tmp" >/dev/null; as_user sync -- "$1.tmp"; as_user mv -fT -- "$1.tmp" "$1"; }
+put() { as_user tee -- "$1.tmp" >/dev/null; as_user "${weir_sync:-sync}" -- "$1.tmp"; as_user mv -fT -- "$1.tmp" "$1"; }
 if [ -n "$checkpoint" ]; then put "$checkpoint"; fi
 as_user truncate -s "$valid" -- "$log/$active"
 sync -f .
