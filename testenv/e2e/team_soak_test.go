@@ -66,7 +66,7 @@ const teamPlatform = `config:
         acls:
           - {allow: [All], topics: [shop.*]}
           - {allow: [Alter, DescribeConfigs, AlterConfigs], cluster: true}
-          - {allow: [Read], topics: [__weir_client_certificates]}
+          - {allow: [Read, DescribeConfigs], topics: [__weir_client_certificates]}
       former: {authentication: mtls}
 `
 

@@ -63,16 +63,19 @@ func (l FailedLogin) skippedSASL() bool {
 // checkDuration is the time within which ops verify makes its attempts on a broker.
 const checkDuration = 16 * time.Second
 
-// WithoutChecks removes from one broker's failed logins those that ops verify provokes. Only that check both fails a
-// handshake on brokersPort, which no client uses, and omits SASL, from one address and at the same time.
-func WithoutChecks(all []FailedLogin, brokersPort int) []FailedLogin {
+// WithoutChecks removes from one broker's failed logins those that ops verify provokes. Only that check fails handshakes
+// both on brokersPort, which no client uses, and on clientsPort, which no broker uses, from one address and at the same
+// time. Kafka 3 also logs that the check omits SASL.
+func WithoutChecks(all []FailedLogin, brokersPort, clientsPort int) []FailedLogin {
 	together := func(a, b FailedLogin) bool {
 		return a.Address == b.Address && a.Last.Sub(b.Last).Abs() <= checkDuration
 	}
 	var checks []FailedLogin
 	for _, l := range all {
-		omitsSASL := func(other FailedLogin) bool { return together(l, other) && other.skippedSASL() }
-		if l.Port == brokersPort && l.failedHandshake() && slices.ContainsFunc(all, omitsSASL) {
+		asClient := func(other FailedLogin) bool {
+			return other.Port == clientsPort && other.failedHandshake() && together(l, other)
+		}
+		if l.Port == brokersPort && l.failedHandshake() && slices.ContainsFunc(all, asClient) {
 			checks = append(checks, l)
 		}
 	}

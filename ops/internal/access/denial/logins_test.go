@@ -30,13 +30,14 @@ func TestFailedLogins(t *testing.T) {
 		{"IPv6 and a hostile reason", loginMessage("fd00:0:0:0:0:0:0:9", 9096, "Unsupported \x1b`ops down`"),
 			`[fd00::9 failed to authenticate on port 9096 1 time` + last + `"Unsupported \x1b\x60ops down\x60"]`},
 		{"ops verify", check, "[]"},
+		{"ops verify with Kafka 4", strings.Replace(check, loginMessage("10.0.0.9", 9096, noSASL), "", 1), "[]"},
 		{"another host during ops verify", check + loginMessage("10.0.0.8", 9094, "SSL handshake failed"),
 			`[10.0.0.8 failed to authenticate on port 9094 1 time` + last + `"SSL handshake failed"]`},
 		{"a broker's certificate", loginMessage("10.0.0.2", 9091, "SSL handshake failed"),
 			`[10.0.0.2 failed to authenticate on port 9091 1 time` + last + `"SSL handshake failed"]`},
 	} {
 		log, err := readLog(t, c.log, 0)
-		shown, _ := SummarizeLogins(WithoutChecks(log.Logins, 9091))
+		shown, _ := SummarizeLogins(WithoutChecks(log.Logins, 9091, 9094))
 		if got := fmt.Sprint(shown); got != c.want || err != nil || log.Unreadable > 0 {
 			t.Errorf("%s: got %s, %d unreadable lines and error %v, want %s", c.name, got, log.Unreadable, err, c.want)
 		}
@@ -45,7 +46,8 @@ func TestFailedLogins(t *testing.T) {
 
 func TestWithoutChecks_KeepsLaterFailures(t *testing.T) {
 	later := FailedLogin{Port: 9094, Reason: "SSL handshake failed", Last: time.Time{}.Add(time.Minute)}
-	got := WithoutChecks([]FailedLogin{{Port: 9091, Reason: later.Reason}, {Port: 9096, Reason: noSASL}, later}, 9091)
+	all := []FailedLogin{{Port: 9091, Reason: later.Reason}, {Port: 9094, Reason: later.Reason}, later}
+	got := WithoutChecks(all, 9091, 9094)
 	if len(got) != 1 || got[0] != later {
 		t.Errorf("got %v, want %v", got, later)
 	}

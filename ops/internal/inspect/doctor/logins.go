@@ -24,7 +24,7 @@ func (r *Report) addFailedLogins(k inventory.Kafka, machines []status.Machine, j
 				fmt.Sprintf("only the newest %d failures on %s were read", len(log.Logins), machines[i].Name))
 		}
 		if k.TLS != nil {
-			log.Logins = denial.WithoutChecks(log.Logins, k.TLS.BrokersPort)
+			log.Logins = denial.WithoutChecks(log.Logins, k.TLS.BrokersPort, k.TLS.Port)
 		}
 		all = append(all, log.Logins...)
 	}
