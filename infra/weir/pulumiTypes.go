@@ -4597,7 +4597,7 @@ func (o ClusterOAuthPtrOutput) TokenUrl() pulumi.StringPtrOutput {
 
 // OS holds the operating system settings of every machine. The value `keep` leaves a setting unchanged. Kernel settings are not applied in containers, which share the host's kernel.
 type ClusterOS struct {
-	// The value of `vm.max_map_count`. A broker needs two memory maps per log segment. Defaults to `262144`.
+	// The value of `vm.max_map_count`. A broker needs two memory maps per log segment. The default is a minimum, which leaves a higher value unchanged; weir sets any other value exactly. Defaults to `262144`.
 	MaxMapCount *string `pulumi:"maxMapCount"`
 	// The open file limit for login sessions of a service user, for example to run Kafka's tools. It does not apply to services; for the brokers, set `kafka.openFiles`. Defaults to `100000`.
 	OpenFiles *string `pulumi:"openFiles"`
@@ -4622,7 +4622,7 @@ type ClusterOSInput interface {
 
 // OS holds the operating system settings of every machine. The value `keep` leaves a setting unchanged. Kernel settings are not applied in containers, which share the host's kernel.
 type ClusterOSArgs struct {
-	// The value of `vm.max_map_count`. A broker needs two memory maps per log segment. Defaults to `262144`.
+	// The value of `vm.max_map_count`. A broker needs two memory maps per log segment. The default is a minimum, which leaves a higher value unchanged; weir sets any other value exactly. Defaults to `262144`.
 	MaxMapCount pulumi.StringPtrInput `pulumi:"maxMapCount"`
 	// The open file limit for login sessions of a service user, for example to run Kafka's tools. It does not apply to services; for the brokers, set `kafka.openFiles`. Defaults to `100000`.
 	OpenFiles pulumi.StringPtrInput `pulumi:"openFiles"`
@@ -4712,7 +4712,7 @@ func (o ClusterOSOutput) ToClusterOSPtrOutputWithContext(ctx context.Context) Cl
 	}).(ClusterOSPtrOutput)
 }
 
-// The value of `vm.max_map_count`. A broker needs two memory maps per log segment. Defaults to `262144`.
+// The value of `vm.max_map_count`. A broker needs two memory maps per log segment. The default is a minimum, which leaves a higher value unchanged; weir sets any other value exactly. Defaults to `262144`.
 func (o ClusterOSOutput) MaxMapCount() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterOS) *string { return v.MaxMapCount }).(pulumi.StringPtrOutput)
 }
@@ -4761,7 +4761,7 @@ func (o ClusterOSPtrOutput) Elem() ClusterOSOutput {
 	}).(ClusterOSOutput)
 }
 
-// The value of `vm.max_map_count`. A broker needs two memory maps per log segment. Defaults to `262144`.
+// The value of `vm.max_map_count`. A broker needs two memory maps per log segment. The default is a minimum, which leaves a higher value unchanged; weir sets any other value exactly. Defaults to `262144`.
 func (o ClusterOSPtrOutput) MaxMapCount() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *ClusterOS) *string {
 		if v == nil {
@@ -5255,7 +5255,7 @@ func (o ClusterReleasePtrOutput) Sha256() pulumi.StringPtrOutput {
 type ClusterSSH struct {
 	// Offers the keys of the SSH agent at `$SSH_AUTH_SOCK`, starting with the one that matches `privateKeyFile`.
 	Agent *bool `pulumi:"agent"`
-	// The path of an OpenSSH client configuration, usually ~/.ssh/config, which supplies any settings not given here. Each machine is looked up by its `sshAddress` or `address`, as with `ssh ADDRESS`. A `ProxyCommand` cannot expand a host or user with shell metacharacters, use `ProxyUseFdpass`, or prompt under the Pulumi CLI.
+	// The path of an OpenSSH client configuration, usually ~/.ssh/config, which supplies any settings not given here. Each machine is looked up by its `sshAddress` or `address`, as with `ssh ADDRESS`. It requires the OpenSSH client. A `ProxyCommand` cannot expand a host or user with shell metacharacters, use `ProxyUseFdpass`, or prompt under the Pulumi CLI.
 	Config *string `pulumi:"config"`
 	// Disables host key verification, so any host at a machine's address is trusted. Every run prints a warning.
 	InsecureIgnoreHostKey *bool `pulumi:"insecureIgnoreHostKey"`
@@ -5290,7 +5290,7 @@ type ClusterSSHInput interface {
 type ClusterSSHArgs struct {
 	// Offers the keys of the SSH agent at `$SSH_AUTH_SOCK`, starting with the one that matches `privateKeyFile`.
 	Agent pulumi.BoolPtrInput `pulumi:"agent"`
-	// The path of an OpenSSH client configuration, usually ~/.ssh/config, which supplies any settings not given here. Each machine is looked up by its `sshAddress` or `address`, as with `ssh ADDRESS`. A `ProxyCommand` cannot expand a host or user with shell metacharacters, use `ProxyUseFdpass`, or prompt under the Pulumi CLI.
+	// The path of an OpenSSH client configuration, usually ~/.ssh/config, which supplies any settings not given here. Each machine is looked up by its `sshAddress` or `address`, as with `ssh ADDRESS`. It requires the OpenSSH client. A `ProxyCommand` cannot expand a host or user with shell metacharacters, use `ProxyUseFdpass`, or prompt under the Pulumi CLI.
 	Config pulumi.StringPtrInput `pulumi:"config"`
 	// Disables host key verification, so any host at a machine's address is trusted. Every run prints a warning.
 	InsecureIgnoreHostKey pulumi.BoolPtrInput `pulumi:"insecureIgnoreHostKey"`
@@ -5393,7 +5393,7 @@ func (o ClusterSSHOutput) Agent() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v ClusterSSH) *bool { return v.Agent }).(pulumi.BoolPtrOutput)
 }
 
-// The path of an OpenSSH client configuration, usually ~/.ssh/config, which supplies any settings not given here. Each machine is looked up by its `sshAddress` or `address`, as with `ssh ADDRESS`. A `ProxyCommand` cannot expand a host or user with shell metacharacters, use `ProxyUseFdpass`, or prompt under the Pulumi CLI.
+// The path of an OpenSSH client configuration, usually ~/.ssh/config, which supplies any settings not given here. Each machine is looked up by its `sshAddress` or `address`, as with `ssh ADDRESS`. It requires the OpenSSH client. A `ProxyCommand` cannot expand a host or user with shell metacharacters, use `ProxyUseFdpass`, or prompt under the Pulumi CLI.
 func (o ClusterSSHOutput) Config() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterSSH) *string { return v.Config }).(pulumi.StringPtrOutput)
 }
@@ -5472,7 +5472,7 @@ func (o ClusterSSHPtrOutput) Agent() pulumi.BoolPtrOutput {
 	}).(pulumi.BoolPtrOutput)
 }
 
-// The path of an OpenSSH client configuration, usually ~/.ssh/config, which supplies any settings not given here. Each machine is looked up by its `sshAddress` or `address`, as with `ssh ADDRESS`. A `ProxyCommand` cannot expand a host or user with shell metacharacters, use `ProxyUseFdpass`, or prompt under the Pulumi CLI.
+// The path of an OpenSSH client configuration, usually ~/.ssh/config, which supplies any settings not given here. Each machine is looked up by its `sshAddress` or `address`, as with `ssh ADDRESS`. It requires the OpenSSH client. A `ProxyCommand` cannot expand a host or user with shell metacharacters, use `ProxyUseFdpass`, or prompt under the Pulumi CLI.
 func (o ClusterSSHPtrOutput) Config() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *ClusterSSH) *string {
 		if v == nil {

@@ -19,7 +19,7 @@ const (
 
 var (
 	// printedFix matches a printed command that may change something.
-	printedFix = regexp.MustCompile("ops ((?:repair|roll|job re|topic elect|exec [^`\n]*--root)[^`\n]*)")
+	printedFix = regexp.MustCompile("ops ((?:repair|roll|job re|topic elect|topic recover|exec [^`\n]*--root)[^`\n]*)")
 	diagnostic = regexp.MustCompile(` -- '?(journalctl|df|ls) |--describe`)
 )
 

@@ -86,8 +86,7 @@ func (c *filesCluster) rollAll(t *testing.T) {
 }
 
 func (c *filesCluster) zooKeeperShell(t *testing.T, command string) {
-	m := c.machine(1)
-	on(t, m, "/opt/weir/kafka/current/bin/zookeeper-shell.sh "+m.Address+":2181 "+command)
+	on(t, c.machine(1), "/opt/weir/kafka/current/bin/zookeeper-shell.sh "+c.address(1, 2181)+" "+command)
 }
 
 func (c *filesCluster) follower(t *testing.T) int {

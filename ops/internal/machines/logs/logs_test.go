@@ -205,7 +205,7 @@ func TestScript_JournalctlArguments(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			bin := t.TempDir()
-			for name, text := range map[string]string{"journalctl": `echo "$*"`, "date": "echo 1700000000123456"} {
+			for name, text := range map[string]string{"journalctl": `echo "$*"`, "date": "echo 1700000000123456789"} {
 				if err := os.WriteFile(filepath.Join(bin, name), []byte("#!/bin/sh\n"+text+"\n"), 0o755); err != nil {
 					t.Fatal(err)
 				}
