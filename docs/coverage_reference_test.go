@@ -127,7 +127,7 @@ const coverageIntroduction = `<!-- Generated from docs/coverage_reference_test.g
 
 # Test coverage
 
-This page lists the main tests of each feature and where they run. Unit tests are omitted; see also [what is untested](../platforms.md#test-coverage).
+This page lists the main tests of each feature and where they run. Unit tests are omitted; see also [what is untested](#untested).
 
 A change must pass ~.ci/run~ before it is merged. The other tests run only on request, with ~make e2e SUITE=NAME~ or ~make soak SHARD=NAME~.
 Tests use real servers, by default in Debian 12 containers, unless they are marked as running in [the simulator](../design.md#the-simulator).
@@ -137,6 +137,23 @@ With ~DELAY=100ms~, the scenarios of ~testenv/e2e~ run behind a firewall that dr
 
 | Feature | In ~.ci/run~ | On request |
 |---|---|---|
+`
+
+const coverageGaps = `
+## Untested
+
+The workflows in ~.github~ schedule the soak tests and the vulnerability check daily, but have never run.
+
+No test uses:
+
+- <a id="state-backends"></a>State in Pulumi Cloud, Google Cloud Storage or Azure. State in S3 is tested with a mock server.
+- <a id="pipelines"></a>GitHub or GitLab, even for the workflows in ~.github~. A test runs the ~ops~ commands of [the GitHub pipelines](../teams.md#run-weir-in-a-pipeline).
+- AWS or NFS for backups, or an object store for tiered storage.
+- Kafka 3.9 for the ~ops transaction~ commands.
+- Pulumi's language hosts for Node.js and Python. The examples run with Pulumi's CLI and runtimes, but another launcher.
+- Pulumi's language host for Go, unless it is installed. ~make env~ prefers it, but a compiled CLI does not have it and uses weir's ~testenv/languagehost~. ~pulumi new~, ~package add~ and the starter project, from ~install~ to ~destroy~, were run manually with Pulumi's host, version 3.256.0.
+- A real VPN, container registry or download of the Pulumi CLI. Routes in a network namespace and servers on loopback stand in.
+- The ~.rpm~ package, hooks with ~pulumi up~, or ~ops disk free --reserve-only~.
 `
 
 // TestCoverageReference_IsUpToDate derives where each test runs from .ci/run, the Makefile, the suites and the shards.
@@ -157,6 +174,7 @@ func TestCoverageReference_IsUpToDate(t *testing.T) {
 		cell := func(tests []string) string { return cmp.Or(strings.Join(tests, "<br>"), "None") }
 		fmt.Fprintf(&page, "| %s | %s | %s |\n", row.feature, cell(always), cell(onRequest))
 	}
+	page.WriteString(strings.ReplaceAll(coverageGaps, "~", "`"))
 	golden.File(t, "reference/coverage.md", page.String())
 }
 

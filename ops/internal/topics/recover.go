@@ -25,9 +25,12 @@ func (a commands) recoverTopicsCommand() *cobra.Command {
 		Long: `Restore the znodes of the named topics, or of all topics that have directories on the brokers but are
 missing from ZooKeeper. If ZooKeeper has lost all its data, also restore the cluster id.
 
-Stop all brokers first, and start them afterwards with ops repair. Each topic keeps its id, and
-the most complete replica leads each partition. A topic whose settings are lost gets an unlimited
-retention. If the command is interrupted, run it again.
+Stop all brokers first, and start them afterwards with ops repair. Every broker's machine must be
+reachable. If the command is interrupted, run it again.
+
+Each topic keeps its id, and the most complete replica leads each partition. The disks do not record
+the order of the replicas, so the preferred leaders are spread over the brokers. A topic whose
+settings are lost gets an unlimited retention.
 
 See ` + orphan.LossManual + `.`,
 		Example: `  ops topic recover --dry-run
