@@ -89,10 +89,12 @@ func (a commands) runRecovery(ctx context.Context, plan orphan.Recovery) error {
 		return hint.Wrap(err, "to continue, run the command again")
 	}
 	a.Println("restored " + phrase.Count(len(plan.Topics), "topic"))
-	if len(unset) > 0 {
-		a.Console.Warn(fmt.Sprintf("the settings of %s were lost, so no records expire there until you set them again (%s)",
-			phrase.JoinTruncated(unset, 10), orphan.LossManual))
+	if len(unset) == 0 {
+		a.Println(hint.Line("to start the brokers, run `ops repair`"))
+		return nil
 	}
-	a.Println(hint.Line("to start the brokers, run `ops repair`"))
+	a.Console.Warn(fmt.Sprintf("the settings of %s were lost, so no records expire there until you set them again (%s)",
+		phrase.JoinTruncated(unset, 10), orphan.LossManual))
+	a.Println(hint.Line("to start the brokers and restore the declared settings, run `ops repair --revert-topics`"))
 	return nil
 }

@@ -41,7 +41,8 @@ func (l *Loss) Fix() string {
 		return "correct the brokers' ensemble or its chroot in the stack file, and run `ops up`"
 	}
 	return fmt.Sprintf("to restore the id and all topics from the disks (%s), stop all brokers with %s, "+
-		"run `ops topic recover`, and then `ops repair`", LossManual, opsExec(l.machines, "systemctl stop "+kafka.Unit))
+		"run `ops topic recover`, and then `ops repair --revert-topics`",
+		LossManual, opsExec(l.machines, "systemctl stop "+kafka.Unit))
 }
 
 // Err returns the description as an error, with the fix as its hint.
