@@ -33,6 +33,8 @@ type Pool struct {
 	mu     sync.Mutex
 	closed bool
 	idle   map[key][]*link
+	// opening counts the spares that are being opened.
+	opening map[key]int
 }
 
 type key struct{ scope, address string }
@@ -64,8 +66,14 @@ func (d Dialer) DialBroker(ctx context.Context, address string, negotiates bool)
 		}
 		l = &link{Conn: conn}
 	}
+	c := d.lease(ctx, k, l, negotiates)
+	c.onHandshake = d.sparesFor(ctx, k)
+	return c, nil
+}
+
+func (d Dialer) lease(ctx context.Context, k key, l *link, negotiates bool) *lease {
 	release := func() { d.Pool.put(k, l, timeout.Scaled(ctx, idleTimeout)) }
-	return &lease{link: l, negotiating: negotiates, release: release}, nil
+	return &lease{link: l, negotiating: negotiates, release: release}
 }
 
 // link is an open connection to a node.

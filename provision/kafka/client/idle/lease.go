@@ -28,6 +28,8 @@ const maxVersionsBytes = 64 << 10
 type lease struct {
 	*link
 	release func()
+	// onHandshake, if not nil, receives the request with which the link negotiates. It must not block.
+	onHandshake func(request []byte)
 
 	mu                  sync.Mutex
 	requests, responses frames
@@ -105,6 +107,9 @@ func (c *lease) repeatVersions(request []byte) bool {
 		c.handshake = handshake
 		c.versions = nil
 		c.recording = true
+		if c.onHandshake != nil {
+			c.onHandshake(request)
+		}
 		return false
 	}
 	c.repeated = slices.Clone(c.versions)
