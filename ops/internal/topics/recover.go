@@ -30,7 +30,8 @@ reachable. If the command is interrupted, run it again.
 
 Each topic keeps its id, and the most complete replica leads each partition. The disks do not record
 the order of the replicas, so the preferred leaders are spread over the brokers. A topic whose
-settings are lost gets an unlimited retention.
+settings are lost gets an unlimited retention, and is compacted only if it is declared or known to
+need that.
 
 See ` + orphan.LossManual + `.`,
 		Example: `  ops topic recover --dry-run
@@ -73,6 +74,9 @@ func (a commands) recoverTopics(ctx context.Context, s *opsconn.Session, k *app.
 		plan, err := orphan.PlanRecovery(ctx, admin, names)
 		if err != nil {
 			return err
+		}
+		for _, t := range s.Cluster.Topics {
+			plan.Declare(t.Name, t.Config)
 		}
 		return a.runRecovery(ctx, plan)
 	})

@@ -204,6 +204,14 @@ func (t Topic) cautiousConfig() map[string]string {
 	return map[string]string{"cleanup.policy": "delete", "retention.ms": forever, "retention.bytes": "-1"}
 }
 
+// Declare gives a topic whose settings are lost its declared cleanup policy. Its retention stays unlimited.
+func (r Recovery) Declare(topic string, config map[string]string) {
+	i := slices.IndexFunc(r.Topics, func(t registry.RestoredTopic) bool { return t.Name == topic })
+	if policy := config["cleanup.policy"]; i >= 0 && policy != "" && internaltopic.Policy(topic) == "" {
+		r.Topics[i].Config["cleanup.policy"] = policy
+	}
+}
+
 // Run writes the znodes, and calls done after each topic. The cluster id comes last, so that no broker can start
 // after an interruption. A new plan then has the rest.
 func (r Recovery) Run(ctx context.Context, done func(topic string, keptSettings bool)) error {

@@ -135,6 +135,19 @@ func TestRecovery_RestoresLostEnsemble(t *testing.T) {
 	}
 }
 
+func TestRecovery_UsesOnlyDeclaredPolicy(t *testing.T) {
+	l, _ := listIn(t, t.TempDir(), nil)
+	plan, err := l.plan(t.Context(), stoppedBrokers(), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	plan.Declare("a.b", map[string]string{"cleanup.policy": "compact,delete", "retention.ms": "5"})
+	const want = "map[cleanup.policy:compact,delete retention.bytes:-1 retention.ms:-1]"
+	if got := fmt.Sprint(plan.Topics[0].Config); got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
 func TestRecovery_KeepsSurvivingSettings(t *testing.T) {
 	const settings = `{"version":1,"config":{"retention.ms":"5"}}`
 	l, ensemble := listIn(t, t.TempDir(), map[string]string{
