@@ -27,8 +27,8 @@ func TestUutils_SecuredCluster_Soak(t *testing.T) {
 	t.Cleanup(func() { bareSystem = system })
 	s := newSSHStack(t, bareStack+"-uutils", 84, 85, 86)
 	first := s.machines[0]
-	wantAll(t, on(t, first, "date --version; sudo --version 2>&1; java -version 2>&1; sshd -T"),
-		"uutils", "sudo-rs", `version "25`, "permitrootlogin no")
+	wantAll(t, on(t, first, "readlink /usr/bin/date; sudo --version 2>&1; java -version 2>&1; sshd -T"),
+		"cargo", "sudo-rs", `version "25`, "permitrootlogin no")
 	up := func(t *testing.T, settings string) string {
 		file := s.stackFile(t, fmt.Sprintf(uutilsSections, settings))
 		s.setFile(t, rewritten(t, file, "privateKeyFile:", "user: ops\n            privateKeyFile:"))
@@ -39,7 +39,7 @@ func TestUutils_SecuredCluster_Soak(t *testing.T) {
 		for _, m := range s.machines {
 			on(t, m, `rm /usr/bin/sync; printf '#!/bin/sh\necho "$@" >>/tmp/global-syncs\n' >/usr/bin/sync; chmod +x /usr/bin/sync`)
 		}
-		wantNone(t, up(t, ""), "were not checked")
+		wantNone(t, up(t, ""), "were not checked", "with warnings")
 		wantAll(t, s.mustOps(t, 0, "up", "--yes", "--no-verify").all(), "no changes")
 		s.mustOps(t, 0, "doctor")
 		s.mustOps(t, 0, "drift")

@@ -46,7 +46,12 @@ presents_certificate() { # succeeds if the controller listener asks for client c
 # directly needs neither openssl, which a machine may lack, nor a JVM on every check.
 validity() { # CERTIFICATE: notBefore and notAfter in Unix seconds
   printf '%s\n' "$1" | base64 -d | grep -aoE "$(printf '\027\015[0-9]{12}Z|\030\017[0-9]{14}Z')" | head -n 2 | tr -cd '0-9\n' |
-    sed -E 's/^[0-4].{11}$/20&/; s/^.{12}$/19&/; s/^(.{8})(..)(..)(..)$/\1 \2:\3:\4/' | date -f - +%s
+    sed -E 's/^[0-4].{11}$/20&/; s/^.{12}$/19&/; s/^999912.*/99991201000000/' | # uutils rejects the last day of 9999
+    sed -E 's/^(....)(..)(..)(..)(..)(..)$/\1-\2-\3 \4:\5:\6/' | date -f - +%s
+}
+
+start_time() { # PROPERTIES: ExecMainStartTimestamp in Unix seconds, without the weekday that old versions of uutils reject
+  date -d "$(echo "$1" | sed -En 's/^ExecMainStartTimestamp=([A-Za-z]{3} )?//p')" +%s
 }
 
 # An intermediate CA can expire before the leaf. One that had expired before the start, such as an old cross-signed
@@ -81,7 +86,7 @@ report() { # UNIT PROPERTIES: one line for Parse in raftcert.go; nothing if the 
   shown=$(systemctl show --property=MainPID,InvocationID,ExecMainStartTimestamp -- "$unit") || return 0
   pid=$(echo "$shown" | sed -n 's/^MainPID=//p') invocation=$(echo "$shown" | sed -n 's/^InvocationID=//p')
   [ "${pid:-0}" != 0 ] && [ -f "$config" ] || return 0
-  started=$(date -d "$(echo "$shown" | sed -n 's/^ExecMainStartTimestamp=//p')" +%s)
+  started=$(start_time "$shown")
   listener=$(property "$config" controller.listener.names | cut -d, -f1 | tr A-Z a-z)
   case ,$(property "$config" listener.security.protocol.map | tr A-Z a-z), in
   *",$listener:ssl,"*) protocol=ssl ;;

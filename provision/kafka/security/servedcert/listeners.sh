@@ -3,7 +3,7 @@
 
 started_at() { # UNIT: the start time of its process; fails if it is not running
   shown=$(systemctl show --property=MainPID,ExecMainStartTimestamp -- "$1") && echo "$shown" | grep -q '^MainPID=[1-9]' &&
-    date -d "$(echo "$shown" | sed -n 's/^ExecMainStartTimestamp=//p')" +%s
+    start_time "$shown"
 }
 
 entry_of() { # KEY: the listener's entry in a list of NAME:VALUE or NAME://VALUE
