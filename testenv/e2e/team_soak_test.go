@@ -104,7 +104,8 @@ func TestTeam_SharesPlatformCluster_Soak(t *testing.T) {
 		report := p.mustOps(t, 0, "doctor").all()
 		wantAll(t, report, "172.30.183.1 failed to authenticate on port 9096", "invalid credentials",
 			"Unsupported SASL mechanism PLAIN", "librdkafka")
-		wantNone(t, report, "no problems found", "SSL handshake failed", "METADATA", "cannot parse")
+		// Only ops verify has used the other ports. kcat can end during a handshake on this one.
+		wantNone(t, report, "no problems found", "on port 9091", "on port 9094", "METADATA", "cannot parse")
 	})
 	t.Run("a removed user's certificate regains nothing", func(t *testing.T) {
 		s.refuses(t, section{"name": "former", "read": []string{"prices"}}, "of an earlier user with that name")
