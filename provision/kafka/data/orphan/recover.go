@@ -204,11 +204,16 @@ func (t Topic) cautiousConfig() map[string]string {
 	return map[string]string{"cleanup.policy": "delete", "retention.ms": forever, "retention.bytes": "-1"}
 }
 
-// Declare gives a topic whose settings are lost its declared cleanup policy. Its retention stays unlimited.
+// Declare gives a topic whose settings are lost its declared settings, except that its retention stays unlimited.
 func (r Recovery) Declare(topic string, config map[string]string) {
 	i := slices.IndexFunc(r.Topics, func(t registry.RestoredTopic) bool { return t.Name == topic })
-	if policy := config["cleanup.policy"]; i >= 0 && policy != "" && internaltopic.Policy(topic) == "" {
-		r.Topics[i].Config["cleanup.policy"] = policy
+	if i < 0 || internaltopic.Policy(topic) != "" {
+		return
+	}
+	for key, value := range config {
+		if key != "retention.ms" && key != "retention.bytes" {
+			r.Topics[i].Config[key] = value
+		}
 	}
 }
 
