@@ -12,9 +12,11 @@ REQUEST = re.compile(r'\[([^]]+)\] "(\S+) (\S+)[^"]*" (\d{3}) ')
 PARAMETERS = []
 # The paths that contain a token, such as /users/password-reset/TOKEN. They are not counted.
 PRIVATE = re.compile(
-    r"/(\w+[-_])?(reset|password|confirm|verify|activate|invites?|unsubscribe|login|auth|token)"
-    r"([-_]account)?/.",
-    re.IGNORECASE,
+    r"(?i:/(\w+[-_])?(reset|password|confirm|verify|activate|invites?|unsubscribe|login|auth|token)([-_]account)?/.)"
+    # Within a longer name, such a word counts unless only numbers and lowercase words follow.
+    r"|(?i:reset|passw|confirm|verif|activat|invit|unsubscri|login|signin|auth(?!ors?/)|token|recover)"
+    r".*/(?!([a-z._-]*|\d+)(/|$))"
+    r"|\w(@|%40)[\w-]+\.[A-Za-z]"  # an email address
 )
 ASSET = re.compile(
     r"\.(css|[cm]?js|map|json|wasm|webmanifest|txt|xml|rss|atom|a?png|jpe?g|gif|svg|ico|bmp|webp|avif"
