@@ -36,6 +36,9 @@ func (r *Report) CrashLoops(ctx context.Context, s *opsconn.Session, found statu
 			if v.Component == inventory.KafkaService && found.Kafka != nil {
 				dirs, suspect = s.Cluster.Kafka.LogDirs(m.Name), suspect || v.Restarts > 0 && found.Kafka.Unresponsive(s.Cluster.Kafka.Brokers[m.Name])
 			}
+			if v.Active == "inactive" { // it was stopped, and systemd keeps the count of its restarts
+				continue
+			}
 			if !m.Reachable || !suspect || slices.Contains(r.wrongMounts, m.Name) || r.crashedJob(ctx, s, found, v) {
 				continue
 			}
@@ -48,7 +51,10 @@ func (r *Report) CrashLoops(ctx context.Context, s *opsconn.Session, found statu
 			if err == nil {
 				why = is.DescribeState()
 			}
-			if cause != "" {
+			switch {
+			case cause != "" && r.ensembleLost: // the log would only bury the ensemble's problem
+				why = cause
+			case cause != "":
 				why = cause + "; " + why
 			}
 			fix := r.crashFix(m.Name, dirs, cause, is.Exit) + "; if it still crashes, check " + logsCommand(m, v)

@@ -102,8 +102,14 @@ func TestCrashLoops_IncludesLastError(t *testing.T) {
 	defer s.Close()
 	healthy := status.Service{Component: "zookeeper", Unit: "weir-zookeeper.service", Active: "active", Sub: "running", PID: 1, SinceSeconds: 1}
 	crashing := status.Service{Component: "kafka", Unit: "weir-kafka.service", Active: "active", Sub: "running", PID: 2, SinceSeconds: 1, Age: 1 * time.Second, Restarts: 2}
+	stopped := status.Service{Component: "kafka", Unit: "weir-kafka.service", Active: "inactive", Restarts: 2}
+	s.Cluster.Kafka = &inventory.Kafka{Brokers: map[string]int32{"a": 0}}
+	services := []status.Service{healthy, crashing, stopped}
 	var r Report
-	r.CrashLoops(t.Context(), s, status.Status{Machines: []status.Machine{{Name: "a", Reachable: true, Services: []status.Service{healthy, crashing}}}})
+	r.CrashLoops(t.Context(), s, status.Status{
+		Machines: []status.Machine{{Name: "a", Reachable: true, Services: services}},
+		Kafka:    &status.Kafka{},
+	})
 	if len(r.Findings) != 1 || r.Conclude().Well {
 		t.Fatalf("got %+v, want one problem", r.Findings)
 	}

@@ -43,6 +43,9 @@ type Recovery struct {
 // (Partition.makeLeader).
 func PlanRecovery(ctx context.Context, admin *cluster.Admin, names []string) (Recovery, error) {
 	l := list(ctx, admin)
+	if ctx.Err() != nil {
+		return Recovery{}, hint.Wrap(context.Cause(ctx), "to continue, run the command again")
+	}
 	if l.err != nil {
 		return Recovery{}, hint.Wrap(l.err, "every broker's machine must be reachable, because it may have the only copy")
 	}
