@@ -52,11 +52,11 @@ infra:
     weir/ops: infra declares resources and must not depend on the CLI
     weir/jobs: infra deploys jobs as opaque executables
 machines:
-  files: ["**/infra/**", "!**/infra/provider/container.go", "!**/infra/internal/containers/*.go"]
+  files: ["**/infra/**", "!**/infra/provider/container.go", "!**/infra/stack/containers/*.go"]
   listMode: lax
   allow: [weir/testenv/golden, weir/testenv/child]
   deny:
-    weir/testenv: only the Machine resource and infra/internal/containers may manage containers
+    weir/testenv: only the Machine resource and infra/stack/containers may manage containers
 provider-adapters:
   files: ["**/infra/provider/internal/{adapter,recorder,siblings}/*.go"]
   listMode: lax
@@ -71,25 +71,20 @@ provider-update:
   deny:
     weir/infra/provider: the state of an update knows no resource; add a field to update.Rules instead
     weir/provision/component/catalog: the state of an update knows no resource type
-facade:
-  files: ["**/infra/internal/**", "!$test"]
-  listMode: lax
-  deny:
-    weir/infra/stack: infra/stack forwards to infra/internal, not the other way round
 components:
-  files: ["**/infra/internal/component/**"]
+  files: ["**/infra/stack/component/**", "!$test"]
   listMode: lax
   deny:
-    weir/infra/internal/catalog: the catalog lists the components, and passes them the ones that they need
-    weir/infra/internal/parse: the parser iterates over the components
-    weir/infra/internal/program: the program iterates over the components
-    weir/infra/internal/recovery: recovery iterates over the components
+    weir/infra/stack/catalog: the catalog lists the components, and passes them the ones that they need
+    weir/infra/stack/parse: the parser iterates over the components
+    weir/infra/stack/program: the program iterates over the components
+    weir/infra/stack/recovery: recovery iterates over the components
 generic:
-  files: ["**/infra/internal/parse/*.go", "**/infra/internal/program/*.go", "**/infra/internal/recovery/*.go"]
+  files: ["**/infra/stack/parse/*.go", "**/infra/stack/program/*.go", "**/infra/stack/recovery/*.go", "!$test"]
   listMode: lax
-  allow: [weir/infra/internal/component/jobs, weir/infra/internal/component/kafka]
+  allow: [weir/infra/stack/component/jobs, weir/infra/stack/component/kafka]
   deny:
-    weir/infra/internal/component/: iterate over the catalog instead of naming a component
+    weir/infra/stack/component/: iterate over the catalog instead of naming a component
 ops:
   files: ["**/ops/**"]
   listMode: lax

@@ -4,7 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"weir/infra/stack"
+	"weir/infra/stack/catalog"
+	"weir/infra/stack/config"
+	"weir/infra/stack/parse"
 )
 
 func TestDocs_BackupExamplesAreValid(t *testing.T) {
@@ -20,10 +22,10 @@ kafka: {mode: kraft, version: 4.4.0, tls: {}, security: {}}
 			}
 			examples++
 			file := "config:\n  weir:cluster:\n    " + strings.ReplaceAll(cluster+block[2], "\n", "\n    ")
-			if c, err := stack.ParseFile(stack.Source{Stack: "prod", Root: "/project"}, []byte(file)); err != nil {
+			if c, err := parse.File(config.Source{Stack: "prod", Root: "/project"}, []byte(file)); err != nil {
 				t.Errorf("%s:\n%s\n%v", page, block[2], err)
-			} else if len(c.Backups) == 0 || len(c.Warnings()) > 0 {
-				t.Errorf("%s:\n%s\ngot %d backups and the warnings %v", page, block[2], len(c.Backups), c.Warnings())
+			} else if len(c.Backups) == 0 || len(catalog.Warnings(c)) > 0 {
+				t.Errorf("%s:\n%s\ngot %d backups and the warnings %v", page, block[2], len(c.Backups), catalog.Warnings(c))
 			}
 		}
 		if examples == 0 {

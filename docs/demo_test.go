@@ -7,18 +7,20 @@ import (
 	"strings"
 	"testing"
 
-	"weir/infra/stack"
+	"weir/infra/stack/catalog"
+	"weir/infra/stack/config"
+	"weir/infra/stack/parse"
 )
 
 // generatedFile matches the path of a file on a machine, and some of its lines.
 var generatedFile = regexp.MustCompile("(?m)^# (/\\S+).*\n((?:[^#`\n].*\n)+)")
 
 func TestDemo_ShowsGeneratedFiles(t *testing.T) {
-	c, err := stack.ParseFile(stack.Source{Stack: "local", Root: "/project"}, []byte(read(t, "examples/Pulumi.local.yaml")))
+	c, err := parse.File(config.Source{Stack: "local", Root: "/project"}, []byte(read(t, "examples/Pulumi.local.yaml")))
 	if err != nil {
 		t.Fatal(err)
 	}
-	machines, err := c.Subjects("/project")
+	machines, err := catalog.Subjects(c, "/project")
 	if err != nil {
 		t.Fatal(err)
 	}

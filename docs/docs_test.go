@@ -11,7 +11,9 @@ import (
 	"strings"
 	"testing"
 
-	"weir/infra/stack"
+	"weir/infra/stack/catalog"
+	"weir/infra/stack/config"
+	"weir/infra/stack/parse"
 )
 
 // pages returns the contents of all Markdown pages, keyed by path relative to this directory.
@@ -122,10 +124,10 @@ func TestDocs_ExampleStackFilesAreValid(t *testing.T) {
 				continue
 			}
 			examples++
-			c, err := stack.ParseFile(stack.Source{Stack: "prod", Root: "/project", Home: "/home/fams"}, []byte(block[2]))
+			c, err := parse.File(config.Source{Stack: "prod", Root: "/project", Home: "/home/fams"}, []byte(block[2]))
 			if err != nil {
 				t.Errorf("%s:\n%s\n%v", page, block[2], err)
-			} else if warnings := c.Warnings(); len(warnings) > 0 {
+			} else if warnings := catalog.Warnings(c); len(warnings) > 0 {
 				t.Errorf("%s: the example has warnings: %v", page, warnings)
 			}
 		}

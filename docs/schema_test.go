@@ -11,7 +11,9 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v5"
 	"go.yaml.in/yaml/v3"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
+	"weir/infra/stack/parse"
+	"weir/infra/stack/schema"
 )
 
 // compileSchema compiles the stack file's schema, or the part of it at a fragment such as "#/definitions/Kafka".
@@ -61,8 +63,8 @@ func TestSchema_AcceptsTheManualsExamples(t *testing.T) {
 	for _, file := range files {
 		examples[file] = []string{read(t, file)}
 	}
-	whole := compileSchema(t, stack.JSONSchema(), "")
-	partial := strings.Replace(stack.JSONSchema(), "\"required\": [\n        \"machines\"\n      ]", `"required": []`, 1) // of Config
+	whole := compileSchema(t, schema.JSON, "")
+	partial := strings.Replace(schema.JSON, "\"required\": [\n        \"machines\"\n      ]", `"required": []`, 1) // of Config
 	var sections []*jsonschema.Schema
 	for _, name := range []string{"Config", "Kafka"} {
 		sections = append(sections, compileSchema(t, partial, "#/definitions/"+name))
@@ -105,7 +107,7 @@ func hasAll(s *jsonschema.Schema, keys []string) bool {
 func TestSchema_AgreesWithTheParser(t *testing.T) {
 	const head = "config:\n  weir:cluster:\n    machines: [{name: a, address: 10.0.0.1}]\n    ssh: {agent: true, insecureIgnoreHostKey: true}\n"
 	const secured = "    kafka: {mode: kraft, version: 4.4.0, tls: {}, security: {}}\n"
-	schema := compileSchema(t, stack.JSONSchema(), "")
+	schema := compileSchema(t, schema.JSON, "")
 	for _, c := range []struct {
 		name, file string
 		valid      bool
@@ -135,7 +137,7 @@ func TestSchema_AgreesWithTheParser(t *testing.T) {
 		{"missing name", head + secured + "    topics: [{partitions: 3}]\n", false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			_, parseErr := stack.ParseFile(stack.Source{Stack: "prod", Offline: true}, []byte(c.file))
+			_, parseErr := parse.File(config.Source{Stack: "prod", Offline: true}, []byte(c.file))
 			if schemaErr := schema.Validate(decodeYAML(t, c.file)); (schemaErr == nil) != c.valid || (parseErr == nil) != c.valid {
 				t.Errorf("want valid: %t\nschema: %v\nparser: %v\n%s", c.valid, schemaErr, parseErr, c.file)
 			}

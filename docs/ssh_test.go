@@ -4,7 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
+	"weir/infra/stack/parse"
 )
 
 func TestDocs_SSHExamplesAreValid(t *testing.T) {
@@ -16,7 +17,7 @@ func TestDocs_SSHExamplesAreValid(t *testing.T) {
 				continue
 			}
 			file := "config:\n  weir:cluster:\n    " + strings.ReplaceAll(cluster+block[2], "\n", "\n    ")
-			c, err := stack.ParseFile(stack.Source{Stack: "prod", Root: "/project", Home: "/home/fams"}, []byte(file))
+			c, err := parse.File(config.Source{Stack: "prod", Root: "/project", Home: "/home/fams"}, []byte(file))
 			if err != nil {
 				t.Errorf("%s:\n%s\n%v", page, block[2], err)
 			}

@@ -11,7 +11,8 @@ import (
 	"syscall"
 	"testing"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
+	"weir/infra/stack/parse"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/root"
 )
@@ -152,7 +153,7 @@ func TestValidate_RunsNoCommandReadsNoSecretAndOpensNoConnection(t *testing.T) {
 		t.Error("validate opened a connection")
 	}
 
-	_, _ = stack.ParseFile(stack.Source{Stack: "prod", Root: dir}, []byte(file))
+	_, _ = parse.File(config.Source{Stack: "prod", Root: dir}, []byte(file))
 	if !opened["private/ssh_config"]() {
 		t.Error("the test did not notice that the parser of ops up reads ssh.config")
 	}

@@ -10,9 +10,9 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 	pulumiprovider "github.com/pulumi/pulumi/sdk/v3/go/pulumi/provider"
 
-	"weir/infra/internal/clusterresource"
 	"weir/infra/provider/internal/adapter"
 	"weir/infra/provider/internal/recorder"
+	"weir/infra/stack/clusterresource"
 	shared "weir/provision/component"
 )
 

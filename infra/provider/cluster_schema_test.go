@@ -9,8 +9,8 @@ import (
 
 	pschema "github.com/pulumi/pulumi/pkg/v3/codegen/schema"
 
-	"weir/infra/internal/clusterresource"
-	"weir/infra/internal/config"
+	"weir/infra/stack/clusterresource"
+	"weir/infra/stack/config"
 	shared "weir/provision/component"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"github.com/pulumi/pulumi-go-provider/infer"
 
-	"weir/infra/internal/carry"
 	"weir/infra/provider/internal/lifecycle"
+	"weir/infra/stack/carry"
 	"weir/provision/connect"
 	"weir/provision/connect/rest"
 	"weir/provision/fleet/departure"

@@ -15,10 +15,10 @@ import (
 	"github.com/pulumi/pulumi-go-provider/infer"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
-	"weir/infra/internal/carry"
 	"weir/infra/provider/internal/adapter"
 	"weir/infra/provider/internal/lifecycle"
 	"weir/infra/provider/internal/recorder"
+	"weir/infra/stack/carry"
 	"weir/provision/connect/connector"
 	"weir/provision/connect/deploy"
 	"weir/provision/connect/mirror"

@@ -12,6 +12,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 
 	"weir/infra/stack"
+	stackprogram "weir/infra/stack/program"
 	"weir/infra/weir"
 	"weir/testenv/child"
 )
@@ -69,7 +70,7 @@ func outputOf(t *testing.T, s auto.Stack) string {
 	if err := json.Unmarshal(stateOf(t, s), &state); err != nil {
 		t.Fatal(err)
 	}
-	described, _ := state.Checkpoint.Latest.Resources[0].Outputs[stack.Output].(string)
+	described, _ := state.Checkpoint.Latest.Resources[0].Outputs[stackprogram.Output].(string)
 	return described
 }
 

@@ -3,8 +3,8 @@ package provider
 import (
 	"github.com/pulumi/pulumi-go-provider/infer"
 
-	"weir/infra/internal/carry"
 	"weir/infra/provider/internal/lifecycle"
+	"weir/infra/stack/carry"
 	"weir/provision/host"
 	"weir/provision/problem"
 )

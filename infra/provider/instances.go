@@ -11,11 +11,11 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 	"golang.org/x/crypto/ssh"
 
-	"weir/infra/internal/unknown"
 	"weir/infra/provider/internal/adapter"
 	"weir/infra/provider/internal/lifecycle"
 	"weir/infra/provider/internal/recorder"
 	"weir/infra/provider/internal/update"
+	"weir/infra/stack/unknown"
 	"weir/provision/fleet/departure"
 	"weir/provision/host"
 	"weir/provision/remote/parallel"

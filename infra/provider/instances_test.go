@@ -10,8 +10,8 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/common/resource"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
-	"weir/infra/internal/unknown"
 	"weir/infra/provider/internal/adapter"
+	"weir/infra/stack/unknown"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
 	"weir/provision/workstation/consent"

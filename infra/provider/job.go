@@ -9,10 +9,10 @@ import (
 
 	"github.com/pulumi/pulumi-go-provider/infer"
 
-	"weir/infra/internal/carry"
 	"weir/infra/provider/internal/lifecycle"
 	"weir/infra/provider/internal/recorder"
 	"weir/infra/provider/internal/update"
+	"weir/infra/stack/carry"
 	"weir/provision/job"
 	"weir/provision/kafka/client/login"
 	"weir/provision/machine/properties"

@@ -9,10 +9,10 @@ import (
 
 	"github.com/pulumi/pulumi-go-provider/infer"
 
-	"weir/infra/internal/carry"
 	"weir/infra/provider/internal/lifecycle"
 	"weir/infra/provider/internal/recorder"
 	"weir/infra/provider/internal/update"
+	"weir/infra/stack/carry"
 	"weir/provision/fleet/departure"
 	"weir/provision/kafka"
 	"weir/provision/kafka/procedure/policy"

@@ -12,9 +12,9 @@ import (
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi-go-provider/infer"
 
-	"weir/infra/internal/config"
 	"weir/infra/provider/internal/recorder"
 	"weir/infra/provider/internal/update"
+	"weir/infra/stack/config"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/client/adminpool"

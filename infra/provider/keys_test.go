@@ -16,11 +16,11 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 
-	"weir/infra/internal/catalog"
-	"weir/infra/internal/config"
-	"weir/infra/internal/declare"
-	"weir/infra/internal/parse"
-	stackprogram "weir/infra/internal/program"
+	"weir/infra/stack/catalog"
+	"weir/infra/stack/config"
+	"weir/infra/stack/declare"
+	"weir/infra/stack/parse"
+	stackprogram "weir/infra/stack/program"
 	"weir/infra/stack/stacktest"
 )
 

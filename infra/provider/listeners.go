@@ -1,7 +1,7 @@
 package provider
 
 import (
-	"weir/infra/internal/carry"
+	"weir/infra/stack/carry"
 	"weir/provision/kafka"
 )
 

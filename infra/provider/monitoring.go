@@ -5,8 +5,8 @@ import (
 
 	"github.com/pulumi/pulumi-go-provider/infer"
 
-	"weir/infra/internal/carry"
 	"weir/infra/provider/internal/lifecycle"
+	"weir/infra/stack/carry"
 	"weir/provision/monitoring"
 )
 

@@ -1,8 +1,8 @@
 package provider
 
 import (
-	"weir/infra/internal/carry"
 	"weir/infra/provider/internal/lifecycle"
+	"weir/infra/stack/carry"
 	"weir/provision/kafka"
 	"weir/provision/release"
 	"weir/provision/release/plugin"

@@ -31,9 +31,9 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/types/known/emptypb"
 
-	stackprogram "weir/infra/internal/program"
 	"weir/infra/provider/internal/adapter"
 	"weir/infra/provider/internal/update"
+	stackprogram "weir/infra/stack/program"
 	"weir/provision/kafka/procedure/reassign"
 	"weir/provision/machine/journal"
 	"weir/provision/message/hint"

@@ -13,11 +13,11 @@ import (
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi-go-provider/infer"
 
-	"weir/infra/internal/config"
 	"weir/infra/provider/internal/adapter"
 	"weir/infra/provider/internal/lifecycle"
 	"weir/infra/provider/internal/recorder"
 	"weir/infra/provider/internal/update"
+	"weir/infra/stack/config"
 	"weir/provision/inventory"
 	"weir/provision/kafka/client/adminpool"
 	"weir/provision/kafka/procedure/demotion"

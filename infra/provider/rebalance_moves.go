@@ -7,8 +7,8 @@ import (
 	"maps"
 	"slices"
 
-	"weir/infra/internal/config"
 	"weir/infra/provider/internal/recorder"
+	"weir/infra/stack/config"
 	"weir/provision/kafka"
 	"weir/provision/kafka/procedure/reassign"
 	"weir/provision/workstation/runlog"

@@ -12,8 +12,8 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/common/resource"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
-	"weir/infra/internal/applied"
 	"weir/infra/provider/internal/adapter"
+	"weir/infra/stack/applied"
 	"weir/provision/machine"
 	"weir/provision/message/hint"
 	"weir/provision/message/phrase"

@@ -3,8 +3,8 @@ package provider
 import (
 	"path/filepath"
 
-	"weir/infra/internal/carry"
 	"weir/infra/provider/internal/lifecycle"
+	"weir/infra/stack/carry"
 	"weir/provision/inventory/nodeid"
 	"weir/provision/kafka"
 	"weir/provision/machine"

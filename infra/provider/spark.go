@@ -6,9 +6,9 @@ import (
 
 	"github.com/pulumi/pulumi-go-provider/infer"
 
-	"weir/infra/internal/carry"
 	"weir/infra/provider/internal/adapter"
 	"weir/infra/provider/internal/lifecycle"
+	"weir/infra/stack/carry"
 	"weir/provision/fleet/departure"
 	"weir/provision/job"
 	"weir/provision/machine/jvm"

@@ -12,11 +12,11 @@ import (
 	"github.com/pulumi/pulumi-go-provider/infer"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
-	"weir/infra/internal/carry"
 	"weir/infra/provider/internal/adapter"
 	"weir/infra/provider/internal/lifecycle"
 	"weir/infra/provider/internal/recorder"
 	"weir/infra/provider/internal/update"
+	"weir/infra/stack/carry"
 	"weir/provision/kafka"
 	"weir/provision/kafka/client/adminpool"
 	"weir/provision/kafka/client/registry"

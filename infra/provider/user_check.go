@@ -9,9 +9,9 @@ import (
 	"github.com/pulumi/pulumi-go-provider/infer"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
-	"weir/infra/internal/unknown"
 	"weir/infra/provider/internal/adapter"
 	"weir/infra/provider/internal/lifecycle"
+	"weir/infra/stack/unknown"
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
 	"weir/provision/problem"

@@ -14,9 +14,9 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi/internals"
 	"go.yaml.in/yaml/v3"
 
-	"weir/infra/internal/clusterresource"
-	"weir/infra/internal/unknown"
 	"weir/infra/stack"
+	"weir/infra/stack/clusterresource"
+	"weir/infra/stack/unknown"
 )
 
 // clusterRun is a mock engine that records the children of a Cluster resource named events.

@@ -8,6 +8,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi/internals"
 
 	"weir/infra/stack"
+	"weir/infra/stack/program"
 )
 
 // echoMonitor returns each resource's inputs as its outputs.
@@ -45,7 +46,7 @@ func TestProgram_ListsOnlyItsOwnEndpoints(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			for name, want := range map[string]string{"bootstrapServers": c.want, stack.ListOutput: c.list} {
+			for name, want := range map[string]string{"bootstrapServers": c.want, program.ListOutput: c.list} {
 				got, err := internals.UnsafeAwaitOutput(t.Context(), outputs[name].(pulumi.Output))
 				if err != nil || got.Value != want || got.Secret {
 					t.Errorf("%s: got %v (secret: %t, error: %v), want %q in plaintext", name, got.Value, got.Secret, err, want)

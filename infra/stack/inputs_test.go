@@ -15,6 +15,10 @@ import (
 
 	"weir/infra/provider"
 	"weir/infra/stack"
+	"weir/infra/stack/component/hdfs"
+	"weir/infra/stack/config"
+	"weir/infra/stack/parse"
+	"weir/infra/stack/parse/parsetest"
 	"weir/testenv/golden"
 )
 
@@ -23,7 +27,7 @@ import (
 func examples(t *testing.T) map[string]string {
 	t.Helper()
 	all := map[string]string{}
-	for _, pattern := range []string{"testdata/config/*.yaml", "../../docs/examples/*.yaml", "../../ops/internal/draft/testdata/released/*.yaml"} { // the last file of a name counts
+	for _, pattern := range []string{"parse/testdata/*.yaml", "../../docs/examples/*.yaml", "../../ops/internal/draft/testdata/released/*.yaml"} { // the last file of a name counts
 		files, err := filepath.Glob(pattern)
 		if err != nil || len(files) == 0 {
 			t.Fatalf("%s: no stack files: %v", pattern, err)
@@ -34,7 +38,7 @@ func examples(t *testing.T) map[string]string {
 				t.Fatal(err)
 			}
 			name := strings.TrimPrefix(strings.TrimSuffix(filepath.Base(file), ".yaml"), "Pulumi.")
-			if _, err := stack.ParseFile(source(name), text); err != nil {
+			if _, err := parse.File(parsetest.Source(name), text); err != nil {
 				continue // skip examples that are invalid on purpose
 			}
 			var doc struct {
@@ -100,7 +104,7 @@ func TestProgram_ResourceInputsAreStable(t *testing.T) {
 func TestProgram_ProviderSpecsMatchConfig(t *testing.T) {
 	for name, cluster := range examples(t) {
 		t.Run(name, func(t *testing.T) {
-			config, err := stack.Parse(stack.Source{Stack: name, Root: "/project", Home: "/home/fams", Cluster: []byte(cluster)})
+			config, err := parse.Cluster(config.Source{Stack: name, Root: "/project", Home: "/home/fams", Cluster: []byte(cluster)})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -115,7 +119,7 @@ func TestProgram_ProviderSpecsMatchConfig(t *testing.T) {
 			}
 			if config.HDFS != nil {
 				fileSystem := decoded[provider.HdfsArgs](t, inputs["weir:index:Hdfs hdfs"])
-				sameSpec(t, fileSystem.Spec(), config.HDFSSpec().WithDefaults())
+				sameSpec(t, fileSystem.Spec(), hdfs.Spec(config).WithDefaults())
 			}
 		})
 	}

@@ -14,6 +14,9 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 
 	"weir/infra/stack"
+	"weir/infra/stack/catalog"
+	"weir/infra/stack/parse"
+	"weir/infra/stack/parse/parsetest"
 )
 
 // writeState writes a state file with two jobs, named first and second.
@@ -72,9 +75,9 @@ func TestJobPorts_StableWhenAnotherJobIsRemoved(t *testing.T) {
 		for _, name := range strings.Fields(c.jobs) {
 			jobs += "{name: " + name + ", kind: producer, machine: a, topic: clicks}, "
 		}
-		src := source(c.stack)
-		src.JobPorts = stack.PortsIn(filepath.Join(states, c.stack+".json"))
-		config, err := stack.ParseFile(src, []byte(`config:
+		src := parsetest.Source(c.stack)
+		src.JobPorts = catalog.Jobs().PortsIn(filepath.Join(states, c.stack+".json"))
+		config, err := parse.File(src, []byte(`config:
   weir:cluster:
     machines: [{name: a, address: 172.30.77.11, container: true}]
     kafka: {mode: kraft}
@@ -84,7 +87,7 @@ func TestJobPorts_StableWhenAnotherJobIsRemoved(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := map[string]string{}
-		for _, j := range config.Inventory("/project").Jobs {
+		for _, j := range catalog.Inventory(config, "/project").Jobs {
 			got[j.Name] = j.MetricsAddress
 		}
 		if !maps.Equal(got, c.want) {

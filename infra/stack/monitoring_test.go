@@ -9,7 +9,11 @@ import (
 	"strings"
 	"testing"
 
-	"weir/infra/stack"
+	stackcatalog "weir/infra/stack/catalog"
+	"weir/infra/stack/config"
+	"weir/infra/stack/parse"
+	"weir/infra/stack/parse/parsetest"
+	"weir/infra/stack/recovery"
 	"weir/provision/component/catalog"
 	"weir/provision/inventory"
 	"weir/provision/machine/systemd"
@@ -40,7 +44,7 @@ func TestMonitoring_Machines(t *testing.T) {
 		{section: "{alertmanager: 'am:9093,other'}", problem: `invalid address "other"`},
 	} {
 		t.Run(c.section, func(t *testing.T) {
-			config, err := stack.ParseFile(source("test"), []byte(monitored(c.section)))
+			config, err := parse.File(parsetest.Source("test"), []byte(monitored(c.section)))
 			if c.problem != "" || err != nil {
 				if c.problem == "" || !strings.Contains(fmt.Sprint(err), c.problem) {
 					t.Fatalf("got the error %v, want %q", err, c.problem)
@@ -49,7 +53,7 @@ func TestMonitoring_Machines(t *testing.T) {
 			}
 			var services []string
 			for _, m := range config.Machines {
-				for _, s := range catalog.Services(config.Inventory("/project"), m.Name) {
+				for _, s := range catalog.Services(stackcatalog.Inventory(config, "/project"), m.Name) {
 					if s.Name == inventory.ExporterService || s.Name == inventory.PrometheusService {
 						services = append(services, m.Name+" "+s.Name)
 					}
@@ -58,7 +62,7 @@ func TestMonitoring_Machines(t *testing.T) {
 			if slices.Sort(services); strings.Join(services, ", ") != c.services {
 				t.Errorf("got the services %q, want %s", services, c.services)
 			}
-			warnings := fmt.Sprint(config.Warnings().Err())
+			warnings := fmt.Sprint(stackcatalog.Warnings(config).Err())
 			if strings.Contains(warnings, "no alert is sent") != (c.warning != "") || !strings.Contains(warnings, c.warning) {
 				t.Errorf("got the warnings %s, want %q", warnings, c.warning)
 			}
@@ -69,12 +73,12 @@ func TestMonitoring_Machines(t *testing.T) {
 func TestRecover_MonitoringPairWithLostMachine(t *testing.T) {
 	for _, section := range []string{"{machines: [c, a], watchdog: true}", "{machines: [a, c], prometheus: none}"} {
 		root, declared := projectWithJobs(t), recoverableCluster(t, monitored(section))
-		before, err := stack.Parse(stack.Source{Stack: "test", Root: root, Cluster: []byte(declared)})
+		before, err := parse.Cluster(config.Source{Stack: "test", Root: root, Cluster: []byte(declared)})
 		if err != nil {
 			t.Fatal(err)
 		}
 		all := installed(t, before, rendered(t, root, declared)) // in the order c, a, b
-		found, problems := stack.Recover(all[1:], []stack.Machine{{Name: "new", Address: "10.0.0.3"}})
+		found, problems := recovery.Recover(all[1:], []config.Machine{{Name: "new", Address: "10.0.0.3"}})
 		if len(problems) > 0 {
 			t.Fatal(problems.Err())
 		}
@@ -101,11 +105,11 @@ func TestRecover_DisabledAlertsOfComponents(t *testing.T) {
 		t.Run(c.sections, func(t *testing.T) {
 			file := strings.Replace(monitored("{alerts: "+c.alerts+"}"), "zookeeper: {}\n    kafka: {}", kraft+c.sections, 1)
 			root, declared := projectWithJobs(t), recoverableCluster(t, file)
-			before, err := stack.Parse(stack.Source{Stack: "test", Root: root, Cluster: []byte(declared)})
+			before, err := parse.Cluster(config.Source{Stack: "test", Root: root, Cluster: []byte(declared)})
 			if err != nil {
 				t.Fatal(err)
 			}
-			found, problems := stack.Recover(installed(t, before, rendered(t, root, declared)), nil)
+			found, problems := recovery.Recover(installed(t, before, rendered(t, root, declared)), nil)
 			if len(problems) > 0 {
 				t.Fatal(problems.Err())
 			}
@@ -132,7 +136,7 @@ func TestMonitoring_Bind(t *testing.T) {
 			const backup = "\n    backups: [{name: main, topics: [x], to: /mnt/backup, port: 9500}]"
 			root := projectWithJobs(t)
 			declared := recoverableCluster(t, strings.Replace(monitored(c.monitoring+backup), "kafka: {}", "kafka: "+c.kafka, 1))
-			config, err := stack.Parse(stack.Source{Stack: "test", Root: root, Cluster: []byte(declared)})
+			config, err := parse.Cluster(config.Source{Stack: "test", Root: root, Cluster: []byte(declared)})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -144,10 +148,10 @@ func TestMonitoring_Bind(t *testing.T) {
 			if got := strings.Join(slices.Sorted(maps.Keys(open)), " "); got != want {
 				t.Errorf("got the ports %q on all interfaces, want %q", got, want)
 			}
-			if got := fmt.Sprint(config.Warnings().Err()); strings.Contains(got, "opens the monitoring ports") != c.warns {
+			if got := fmt.Sprint(stackcatalog.Warnings(config).Err()); strings.Contains(got, "opens the monitoring ports") != c.warns {
 				t.Errorf("got the warnings %s, want one about the ports: %t", got, c.warns)
 			}
-			found, problems := stack.Recover(machines, nil)
+			found, problems := recovery.Recover(machines, nil)
 			if len(problems) > 0 || found.Config.Monitoring.Bind != config.Monitoring.Bind {
 				t.Errorf("recovered %+v, %v; want bind %q", found.Config.Monitoring, problems, config.Monitoring.Bind)
 			}
@@ -173,7 +177,7 @@ func TestMonitoring_Filter(t *testing.T) {
 			const backup = "\n    backups: [{name: main, topics: [x], to: /mnt/backup}]"
 			file := strings.Replace(monitored(c.monitoring+backup), "zookeeper: {}\n    kafka: {}", "kafka: "+c.kafka, 1)
 			root, declared := projectWithJobs(t), recoverableCluster(t, file)
-			config, err := stack.Parse(stack.Source{Stack: "test", Root: root, Cluster: []byte(declared)})
+			config, err := parse.Cluster(config.Source{Stack: "test", Root: root, Cluster: []byte(declared)})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -193,7 +197,7 @@ func TestMonitoring_Filter(t *testing.T) {
 			if !maps.Equal(got, want) {
 				t.Errorf("got the filters %v, want %v", got, want)
 			}
-			found, problems := stack.Recover(remains, nil)
+			found, problems := recovery.Recover(remains, nil)
 			if len(problems) > 0 || !slices.Equal(found.Config.Monitoring.Allow, config.Monitoring.Allow) {
 				t.Errorf("recovered %+v, %v; want %v", found.Config.Monitoring, problems, config.Monitoring.Allow)
 			}
@@ -213,12 +217,12 @@ func TestMonitoring_ExternalPrometheusRequiresAllow(t *testing.T) {
 		{"kafka: {mode: kraft}", "{prometheus: none}", false, false},
 	} {
 		file := strings.Replace(monitored(c.monitoring), "zookeeper: {}\n    kafka: {}", c.kafka, 1)
-		config, err := stack.ParseFile(source("test"), []byte(file))
+		config, err := parse.File(parsetest.Source("test"), []byte(file))
 		if err != nil {
 			t.Fatal(err)
 		}
-		refused := strings.Contains(fmt.Sprint(config.Unsafe().Err()), "monitoring.allow")
-		filtered := len(config.MonitoringSpec().ExporterPeers()) > 0
+		refused := strings.Contains(fmt.Sprint(stackcatalog.Unsafe(config).Err()), "monitoring.allow")
+		filtered := len(stackcatalog.Monitoring().Spec(config).ExporterPeers()) > 0
 		if refused != c.refused || filtered != c.filtered {
 			t.Errorf("%+v: got refused %t and filtered %t", c, refused, filtered)
 		}
@@ -227,11 +231,11 @@ func TestMonitoring_ExternalPrometheusRequiresAllow(t *testing.T) {
 
 func TestSubjects_RequirementsOfMonitoring(t *testing.T) {
 	for kafka, credentials := range map[string]bool{"{mode: kraft}": false, "{mode: kraft, version: 4.4.0, tls: {}, security: {}}": true} {
-		config, err := stack.ParseFile(source("test"), []byte(strings.Replace(monitored("{}"), "zookeeper: {}\n    kafka: {}", "kafka: "+kafka, 1)))
+		config, err := parse.File(parsetest.Source("test"), []byte(strings.Replace(monitored("{}"), "zookeeper: {}\n    kafka: {}", "kafka: "+kafka, 1)))
 		if err != nil {
 			t.Fatal(err)
 		}
-		subjects, err := config.Subjects("/project")
+		subjects, err := stackcatalog.Subjects(config, "/project")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -4,7 +4,10 @@ import (
 	"strings"
 	"testing"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
+	"weir/infra/stack/parse"
+	"weir/infra/stack/parse/parsetest"
+	"weir/infra/stack/recovery"
 	"weir/infra/stack/stacktest"
 	"weir/provision/machine"
 )
@@ -17,17 +20,17 @@ func withPlugin(t *testing.T, file, host, digit string) string {
 }
 
 func TestPlugins_RestartOnlyBrokers(t *testing.T) {
-	first := withPlugin(t, threeServers, "example.com", "a")
+	first := withPlugin(t, parsetest.ThreeServers, "example.com", "a")
 	for _, c := range []struct {
 		name, was, now string
 		restarts       bool
 	}{
-		{"added", threeServers, first, true},
-		{"changed", first, withPlugin(t, threeServers, "example.com", "b"), true},
-		{"removed", first, threeServers, true},
-		{"same file from a mirror", first, withPlugin(t, threeServers, "mirror.example.com", "a"), false},
+		{"added", parsetest.ThreeServers, first, true},
+		{"changed", first, withPlugin(t, parsetest.ThreeServers, "example.com", "b"), true},
+		{"removed", first, parsetest.ThreeServers, true},
+		{"same file from a mirror", first, withPlugin(t, parsetest.ThreeServers, "mirror.example.com", "a"), false},
 	} {
-		was, now := statesOf(t, c.was), statesOf(t, c.now)
+		was, now := parsetest.StatesOf(t, c.was), parsetest.StatesOf(t, c.now)
 		for at, want := range map[string]bool{"a kafka": c.restarts, "a zookeeper": false} {
 			is := was[at].Applied()
 			if moves, got := machine.Moves(now[at], is), machine.Diff("a", now[at], is).Interrupts(); got != want || len(moves) > 0 {
@@ -38,13 +41,13 @@ func TestPlugins_RestartOnlyBrokers(t *testing.T) {
 }
 
 func TestRecover_Plugins(t *testing.T) {
-	root, cluster := projectWithJobs(t), recoverableCluster(t, withPlugin(t, threeServers, "example.com", "a"))
-	before, err := stack.Parse(stack.Source{Stack: "test", Root: root, Cluster: []byte(cluster)})
+	root, cluster := projectWithJobs(t), recoverableCluster(t, withPlugin(t, parsetest.ThreeServers, "example.com", "a"))
+	before, err := parse.Cluster(config.Source{Stack: "test", Root: root, Cluster: []byte(cluster)})
 	if err != nil {
 		t.Fatal(err)
 	}
 	made := rendered(t, root, cluster)
-	found, problems := stack.Recover(installed(t, before, made), nil)
+	found, problems := recovery.Recover(installed(t, before, made), nil)
 	if len(problems) > 0 {
 		t.Fatal(problems.Err())
 	}

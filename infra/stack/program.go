@@ -1,33 +1,19 @@
+// Package stack is the Pulumi program that declares the cluster of a stack file. Only [Declare] and its result's
+// Bootstrap are part of weir's public API.
+//
+// The packages below this one implement the stack file. Package config has its types, parse validates it and fills in
+// its defaults, catalog lists the components that derive everything else from it, and recovery reconstructs a lost one.
 package stack
 
 import (
-	"path"
 	"slices"
 	"strings"
 
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 
-	"weir/infra/internal/component/users"
-	"weir/infra/internal/program"
+	"weir/infra/stack/program"
 	"weir/infra/weir"
 )
-
-// Output is the name of the stack output that describes the cluster, as an inventory.Cluster in JSON. It is
-// marked secret if it contains secrets.
-const Output = program.Output
-
-// HiddenOutput is the name that replaces [Output] if the stack file sets hideInventory.
-const HiddenOutput = program.HiddenOutput
-
-// UsersOutput is the name of the secret stack output that holds the users' passwords, as a JSON map of [Login].
-const UsersOutput = users.Output
-
-// ListOutput is the name of the stack output that lists which of bootstrapServers, rankingUrl and dashboardUrl
-// [Program] exported, separated by commas. A custom program's output of the same name takes precedence, and is not listed.
-const ListOutput = program.ListOutput
-
-// Login holds a user's current password.
-type Login = users.Login
 
 // Resources holds the resources declared by a stack file, for use in a program's other resources and outputs.
 type Resources struct {
@@ -65,7 +51,7 @@ func Declare(ctx *pulumi.Context) (*Resources, error) {
 // way to find its project directory.
 func ProgramIn(root string) pulumi.RunFunc { return ProgramWithout(root, nil) }
 
-// ProgramWithout is like ProgramIn, but excludes the given machines. See [Source.Without].
+// ProgramWithout is like ProgramIn, but excludes the given machines. See Without in config.Source.
 func ProgramWithout(root string, machines []string) pulumi.RunFunc {
 	return ProgramWithState(root, "", machines)
 }
@@ -90,7 +76,8 @@ const entryFile = "/infra/stack/program.go"
 func Declared(trace []string) bool {
 	return slices.ContainsFunc(trace, func(at string) bool {
 		module, _, found := strings.Cut(at, entryFile+"#")
-		// Earlier versions declared their resources in this package.
-		return found && (strings.HasPrefix(trace[0], module+"/infra/internal/") || path.Dir(trace[0]) == path.Dir(at))
+		// States of release 5c144a6c have the components under infra/internal.
+		return found && (strings.HasPrefix(trace[0], module+"/infra/stack/") ||
+			strings.HasPrefix(trace[0], module+"/infra/internal/"))
 	})
 }

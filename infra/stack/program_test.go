@@ -15,6 +15,7 @@ func TestDeclared_RecognizesOldAndNewStates(t *testing.T) {
 		{"new layout, imported by a custom program", []string{"project:///../weir/infra/internal/component/topics/topics.go#60", "project:///../weir/infra/stack/program.go#50", "project:///main.go#12", sdk}, true},
 		{"custom program", []string{"project:///main.go#20", sdk}, false},
 		{"custom program in weir's main package", []string{"project:///infra/main.go#20", sdk}, false},
+		{"components below this package", []string{"project:///infra/stack/component/kafka/declare.go#70", "project:///infra/stack/program.go#50", sdk}, true},
 		{"custom file in package stack", []string{"project:///infra/stack/team.go#20", "project:///infra/main.go#12", sdk}, false},
 		{"custom program with the same internal layout", []string{"project:///infra/internal/program/program.go#20", "project:///infra/main.go#12", sdk}, false},
 		{"internal package of another module", []string{"project:///team/infra/internal/users.go#20", "project:///infra/stack/program.go#50", sdk}, false},

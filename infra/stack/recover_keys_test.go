@@ -6,9 +6,8 @@ import (
 	"slices"
 	"testing"
 
-	"weir/infra/internal/catalog"
-	internal "weir/infra/internal/config"
-	"weir/infra/stack"
+	"weir/infra/stack/catalog"
+	internal "weir/infra/stack/config"
 	"weir/infra/stack/stacktest"
 )
 
@@ -42,13 +41,13 @@ func TestUnrecoverableKeys(t *testing.T) {
 		"topic.needsAllReplicas, externalUsers, user.unmonitored, every deleteData, " +
 		"and under kafka: receipt, balance, balanceTraffic, raiseLevels, maxConcurrentRestarts, rebuildThrottle, " +
 		"minHealthySeconds, beforeRestart, afterRestart, hookTimeoutSeconds, tls.authority and tls.sign"
-	if got := stack.UnrecoverableKeys(); got != want {
+	if got := catalog.UnrecoverableKeys(); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 }
 
 // valuesWith returns the values of a config whose rows have the given recovery, which they may inherit from a section.
-func valuesWith(c *stack.Config, recovery internal.Recovery) []stacktest.Value {
+func valuesWith(c *internal.Config, recovery internal.Recovery) []stacktest.Value {
 	rows := map[string]internal.Recovery{}
 	for _, key := range catalog.Keys() {
 		rows[key.Name] = key.Recovery
@@ -76,7 +75,7 @@ func setKeys(values []stacktest.Value) map[string][]string {
 }
 
 // checkRecoveredKeys fails if a recovery contradicts the row of a key.
-func checkRecoveredKeys(t *testing.T, before, after stack.Config) {
+func checkRecoveredKeys(t *testing.T, before, after internal.Config) {
 	t.Helper()
 	got := setKeys(valuesWith(&after, internal.Recovered))
 	for key, want := range setKeys(valuesWith(&before, internal.Recovered)) {
@@ -91,7 +90,7 @@ func checkRecoveredKeys(t *testing.T, before, after stack.Config) {
 }
 
 // clearUnrecoveredKeys unsets the keys that are not recovered according to their rows.
-func clearUnrecoveredKeys(c *stack.Config) {
+func clearUnrecoveredKeys(c *internal.Config) {
 	for _, v := range slices.Concat(valuesWith(c, internal.Lost), valuesWith(c, internal.Unlisted)) {
 		if v.Field.CanSet() {
 			v.Field.SetZero()

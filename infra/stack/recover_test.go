@@ -15,9 +15,17 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 	"go.yaml.in/yaml/v3"
 
-	internal "weir/infra/internal/config"
-	"weir/infra/stack"
+	"weir/infra/stack/catalog"
+	kafkacomponent "weir/infra/stack/component/kafka"
+	topicscomponent "weir/infra/stack/component/topics"
+	"weir/infra/stack/component/users"
+	internal "weir/infra/stack/config"
+	"weir/infra/stack/parse"
+	"weir/infra/stack/parse/parsetest"
+	"weir/infra/stack/recovery"
+	"weir/infra/stack/stackfile"
 	"weir/infra/stack/stacktest"
+	"weir/infra/stack/survey"
 	"weir/provision/connect/connector"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
@@ -82,11 +90,11 @@ func projectWithJobs(t *testing.T) string {
 var maskedSecret = regexp.MustCompile(`(?m)^((?:ssl|listener\.name)\S+)=\[secret [0-9a-f]+\]$`)
 
 // installed returns the files that ops up would leave on each machine, in reverse machine order.
-func installed(t *testing.T, config stack.Config, made map[string]property.Map) []stack.Remains {
+func installed(t *testing.T, config internal.Config, made map[string]property.Map) []survey.Remains {
 	t.Helper()
-	var all []stack.Remains
+	var all []survey.Remains
 	for _, m := range slices.Backward(config.Machines) {
-		r := stack.Remains{Address: m.Address, Written: machine.Written{
+		r := survey.Remains{Address: m.Address, Written: machine.Written{
 			Manifests: map[string]machine.Manifest{}, Texts: map[string]string{}, InUse: map[string]string{},
 			Facts: machine.Facts{Architecture: runtime.GOARCH},
 		}}
@@ -127,7 +135,7 @@ func installed(t *testing.T, config stack.Config, made map[string]property.Map) 
 }
 
 // recovered writes a recovery result as a stack file, and returns the parsed config and the file's text.
-func recovered(t *testing.T, found stack.Recovered, topics []stack.Topic) (stack.Config, string) {
+func recovered(t *testing.T, found survey.Recovered, topics []internal.Topic) (internal.Config, string) {
 	t.Helper()
 	config := found.Config
 	var there []kafka.Topic
@@ -135,9 +143,9 @@ func recovered(t *testing.T, found stack.Recovered, topics []stack.Topic) (stack
 		there = append(there, kafka.Topic{Name: topic.Name, Partitions: topic.Partitions, ReplicationFactor: topic.ReplicationFactor, Config: topic.Config})
 	}
 	if config.Kafka != nil {
-		config, _ = config.WithTopics(there)
+		config, _ = topicscomponent.With(config, there)
 	}
-	sections, err := config.Sections()
+	sections, err := stackfile.Sections(config)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -152,7 +160,7 @@ func recovered(t *testing.T, found stack.Recovered, topics []stack.Topic) (stack
 		text += fmt.Sprintf("      - {name: %s, address: %q, architecture: %q, rack: %q}\n", m.Name, m.Address, m.Architecture, m.Rack)
 	}
 	text += string(sections)
-	c, err := stack.ParseFile(source("test"), []byte(text))
+	c, err := parse.File(parsetest.Source("test"), []byte(text))
 	if err != nil {
 		t.Fatalf("%v\n%s", err, text)
 	}
@@ -160,9 +168,9 @@ func recovered(t *testing.T, found stack.Recovered, topics []stack.Topic) (stack
 }
 
 // inventoryJSON returns a cluster's inventory as JSON, without the SSH connection settings.
-func inventoryJSON(t *testing.T, c stack.Config) string {
+func inventoryJSON(t *testing.T, c internal.Config) string {
 	t.Helper()
-	cluster := c.Inventory("/project")
+	cluster := catalog.Inventory(c, "/project")
 	cluster.Machines = slices.Clone(cluster.Machines)
 	for i, m := range cluster.Machines {
 		cluster.Machines[i] = inventory.Machine{Name: m.Name, Address: m.Address}
@@ -190,7 +198,7 @@ func TestRecover_RoundTrip(t *testing.T) {
 			files[name+" "+filepath.Base(path)] = strings.ReplaceAll(string(text), "http: {}", "http: {access: public}") // the default only in containers
 		}
 	}
-	read("test", "testdata/config/*.yaml")
+	read("test", "parse/testdata/*.yaml")
 	read("example", "../../docs/examples/*.yaml")
 	pages, err := os.ReadFile("../../docs/stack-file.md")
 	if err != nil {
@@ -212,7 +220,7 @@ func TestRecover_RoundTrip(t *testing.T) {
 
 	root, tried := projectWithJobs(t), 0
 	for name, file := range files {
-		if _, err := stack.ParseFile(source("test"), []byte(file)); err != nil && !strings.HasPrefix(name, "preflight cluster") {
+		if _, err := parse.File(parsetest.Source("test"), []byte(file)); err != nil && !strings.HasPrefix(name, "preflight cluster") {
 			if !strings.HasPrefix(name, "test ") {
 				t.Errorf("%s: %v", name, err)
 			}
@@ -273,12 +281,12 @@ func withoutCertificates(machines property.Map) string {
 const tuningLines = "replica.fetch.backoff.ms=50\nreplica.fetch.wait.max.ms=100\n"
 
 func checkRoundTrip(t *testing.T, root, cluster string) {
-	before, err := stack.Parse(stack.Source{Stack: "test", Root: root, Cluster: []byte(cluster)})
+	before, err := parse.Cluster(internal.Source{Stack: "test", Root: root, Cluster: []byte(cluster)})
 	if err != nil {
 		t.Fatal(err)
 	}
 	made := rendered(t, root, cluster)
-	found, problems := stack.Recover(installed(t, before, made), nil)
+	found, problems := recovery.Recover(installed(t, before, made), nil)
 	if len(problems) > 0 || len(found.Notes) > 0 {
 		t.Fatalf("%v\nnotes: %q", problems.Err(), found.Notes)
 	}
@@ -311,11 +319,11 @@ func checkRoundTrip(t *testing.T, root, cluster string) {
 }
 
 // withUsersOf returns c with the users that a cluster deployed from running would have.
-func withUsersOf(c, running stack.Config) stack.Config {
+func withUsersOf(c, running internal.Config) internal.Config {
 	var rules []access.Rule
 	var quotas []access.Limits
 	passwords := map[string][]string{}
-	for _, u := range running.Inventory("/project").Users {
+	for _, u := range catalog.Inventory(running, "/project").Users {
 		quotas = append(quotas, access.Limits{User: u.KafkaName(), Quotas: running.Users[u.Name].Quotas})
 		if u.Password {
 			passwords[u.Name] = access.Mechanisms()
@@ -324,14 +332,14 @@ func withUsersOf(c, running stack.Config) stack.Config {
 			rules = append(rules, access.Rule{Principal: access.Principal(u.KafkaName()), ACL: a})
 		}
 	}
-	return c.WithUsers(rules, passwords).WithQuotas(quotas)
+	return users.WithQuotas(users.With(c, rules, passwords), quotas)
 }
 
 // three returns the files that ops up would leave on the machines of threeMachines, and its config.
-func three(t *testing.T) ([]stack.Remains, stack.Config) {
+func three(t *testing.T) ([]survey.Remains, internal.Config) {
 	t.Helper()
 	root, cluster := projectWithJobs(t), recoverableCluster(t, threeMachines)
-	config, err := stack.Parse(stack.Source{Stack: "test", Root: root, Cluster: []byte(cluster)})
+	config, err := parse.Cluster(internal.Source{Stack: "test", Root: root, Cluster: []byte(cluster)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -339,7 +347,7 @@ func three(t *testing.T) ([]stack.Remains, stack.Config) {
 }
 
 // rename changes the cluster and machine names in a machine's manifests.
-func rename(m stack.Remains, cluster, name string) {
+func rename(m survey.Remains, cluster, name string) {
 	for component, manifest := range m.Manifests {
 		manifest.Cluster, manifest.Machine = cluster, name
 		m.Manifests[component] = manifest
@@ -349,50 +357,50 @@ func rename(m stack.Remains, cluster, name string) {
 func TestRecover_ReportsProblemsByMachine(t *testing.T) {
 	for _, c := range []struct {
 		name, want string
-		change     func(all []stack.Remains) ([]stack.Remains, []stack.Machine)
+		change     func(all []survey.Remains) ([]survey.Remains, []internal.Machine)
 	}{
-		{"machine not specified", "10.0.0.3 is also part of the cluster (ZooKeeper member 3, broker) but was not specified", func(all []stack.Remains) ([]stack.Remains, []stack.Machine) {
+		{"machine not specified", "10.0.0.3 is also part of the cluster (ZooKeeper member 3, broker) but was not specified", func(all []survey.Remains) ([]survey.Remains, []internal.Machine) {
 			return all[1:], nil
 		}},
-		{"machines of two clusters", `c in cluster "other"; a, b in cluster "test"; specify the machines of one cluster only`, func(all []stack.Remains) ([]stack.Remains, []stack.Machine) {
+		{"machines of two clusters", `c in cluster "other"; a, b in cluster "test"; specify the machines of one cluster only`, func(all []survey.Remains) ([]survey.Remains, []internal.Machine) {
 			rename(all[0], "other", "c")
 			return all, nil
 		}},
-		{"machine without manifests", "10.0.0.3: no weir manifests found in /var/lib/weir/manifest", func(all []stack.Remains) ([]stack.Remains, []stack.Machine) {
+		{"machine without manifests", "10.0.0.3: no weir manifests found in /var/lib/weir/manifest", func(all []survey.Remains) ([]survey.Remains, []internal.Machine) {
 			all[0].Manifests = nil
 			return all, nil
 		}},
-		{"one machine under two addresses", "10.0.0.9: is the same machine (c) as 10.0.0.3", func(all []stack.Remains) ([]stack.Remains, []stack.Machine) {
+		{"one machine under two addresses", "10.0.0.9: is the same machine (c) as 10.0.0.3", func(all []survey.Remains) ([]survey.Remains, []internal.Machine) {
 			again := all[0]
 			again.Address = "10.0.0.9"
 			return append(all, again), nil
 		}},
-		{"wrong machine name", "d: the machine's manifests record its name as c", func(all []stack.Remains) ([]stack.Remains, []stack.Machine) {
+		{"wrong machine name", "d: the machine's manifests record its name as c", func(all []survey.Remains) ([]survey.Remains, []internal.Machine) {
 			all[0].Name = "d"
 			return all, nil
 		}},
-		{"machine name not recorded", "the machine name is not recorded in its manifests; specify it with --machine NAME=10.0.0.3", func(all []stack.Remains) ([]stack.Remains, []stack.Machine) {
+		{"machine name not recorded", "the machine name is not recorded in its manifests; specify it with --machine NAME=10.0.0.3", func(all []survey.Remains) ([]survey.Remains, []internal.Machine) {
 			rename(all[0], "test", "")
 			return all, nil
 		}},
-		{"corrupt manifest", "manifest /var/lib/weir/manifest/kafka.json is corrupt (was edited manually)", func(all []stack.Remains) ([]stack.Remains, []stack.Machine) {
+		{"corrupt manifest", "manifest /var/lib/weir/manifest/kafka.json is corrupt (was edited manually)", func(all []survey.Remains) ([]survey.Remains, []internal.Machine) {
 			all[0].Damaged = map[string]machine.Damage{"kafka": {Reason: "was edited manually"}}
 			return all, nil
 		}},
-		{"missing file", "c: /etc/weir/kafka/server.properties is not in the format that weir generates", func(all []stack.Remains) ([]stack.Remains, []stack.Machine) {
+		{"missing file", "c: /etc/weir/kafka/server.properties is not in the format that weir generates", func(all []survey.Remains) ([]survey.Remains, []internal.Machine) {
 			delete(all[0].Texts, "/etc/weir/kafka/server.properties")
 			return all, nil
 		}},
-		{"lost machine is reachable", "c: was passed to --lost but is reachable at 10.0.0.3", func(all []stack.Remains) ([]stack.Remains, []stack.Machine) {
-			return all, []stack.Machine{{Name: "c", Address: "10.0.0.3"}}
+		{"lost machine is reachable", "c: was passed to --lost but is reachable at 10.0.0.3", func(all []survey.Remains) ([]survey.Remains, []internal.Machine) {
+			return all, []internal.Machine{{Name: "c", Address: "10.0.0.3"}}
 		}},
-		{"lost machine is not in the cluster", "d: was passed to --lost, but no server in the cluster refers to 10.0.0.4", func(all []stack.Remains) ([]stack.Remains, []stack.Machine) {
-			return all, []stack.Machine{{Name: "d", Address: "10.0.0.4"}}
+		{"lost machine is not in the cluster", "d: was passed to --lost, but no server in the cluster refers to 10.0.0.4", func(all []survey.Remains) ([]survey.Remains, []internal.Machine) {
+			return all, []internal.Machine{{Name: "d", Address: "10.0.0.4"}}
 		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			all, _ := three(t)
-			found, problems := stack.Recover(c.change(all))
+			found, problems := recovery.Recover(c.change(all))
 			if problems == nil || !strings.Contains(problems.Err().Error(), c.want) {
 				t.Errorf("got %v (%+v), want a problem that says %q", problems.Err(), found, c.want)
 			}
@@ -402,11 +410,13 @@ func TestRecover_ReportsProblemsByMachine(t *testing.T) {
 
 func TestRecover_LostMachineKeepsPositionAndIDs(t *testing.T) {
 	all, before := three(t)
-	found, problems := stack.Recover(all[1:], []stack.Machine{{Name: "new", Address: "10.0.0.3"}})
+	found, problems := recovery.Recover(all[1:], []internal.Machine{{Name: "new", Address: "10.0.0.3"}})
 	if len(problems) > 0 {
 		t.Fatal(problems.Err())
 	}
-	found.Seat(cluster.View{Partitions: []cluster.Partition{{Topic: "t", Replicas: []int32{0, 2}}, {Topic: "t", ID: 1, Replicas: []int32{1, 0}}}})
+	kafkacomponent.AssignLostBrokerIDs(&found, cluster.View{Partitions: []cluster.Partition{
+		{Topic: "t", Replicas: []int32{0, 2}}, {Topic: "t", ID: 1, Replicas: []int32{1, 0}},
+	}})
 	after, text := recovered(t, found, before.Topics)
 	if want := []string{"b", "a", "new"}; !slices.Equal(names(after), want) {
 		t.Errorf("the machines are %v, want %v", names(after), want)
@@ -422,25 +432,27 @@ func TestRecover_LostMachineKeepsPositionAndIDs(t *testing.T) {
 func TestRecover_KeepsSparkIfAllWorkersAreLost(t *testing.T) {
 	const withSpark = "    spark: {workers: [c], checkpointDir: /shared}\n    jobs:\n      - {name: s, kind: spark, machine: a, topic: t}\n"
 	root, declared := projectWithJobs(t), recoverableCluster(t, strings.Replace(threeMachines, "    jobs:\n", withSpark, 1))
-	before, err := stack.Parse(stack.Source{Stack: "test", Root: root, Cluster: []byte(declared)})
+	before, err := parse.Cluster(internal.Source{Stack: "test", Root: root, Cluster: []byte(declared)})
 	if err != nil {
 		t.Fatal(err)
 	}
 	all := installed(t, before, rendered(t, root, declared)) // in the order c, a, b
-	found, problems := stack.Recover(all[1:], []stack.Machine{{Name: "c", Address: "10.0.0.3"}})
+	found, problems := recovery.Recover(all[1:], []internal.Machine{{Name: "c", Address: "10.0.0.3"}})
 	if len(problems) > 0 {
 		t.Fatal(problems.Err())
 	}
 	if !strings.Contains(strings.Join(found.Notes, "\n"), "none of these machines runs a Spark worker") {
 		t.Errorf("got the notes %q, want one about the missing workers", found.Notes)
 	}
-	found.Seat(cluster.View{Partitions: []cluster.Partition{{Topic: "t", Replicas: []int32{0, 1, 2}}}})
+	kafkacomponent.AssignLostBrokerIDs(&found, cluster.View{Partitions: []cluster.Partition{
+		{Topic: "t", Replicas: []int32{0, 1, 2}},
+	}})
 	if after, text := recovered(t, found, before.Topics); after.Spark == nil || after.Spark.Master != "b" || len(after.Jobs) != 3 {
 		t.Errorf("want the master on b and three jobs, got\n%s", text)
 	}
 }
 
-func names(c stack.Config) []string {
+func names(c internal.Config) []string {
 	var all []string
 	for _, m := range c.Machines {
 		all = append(all, m.Name)
@@ -453,7 +465,7 @@ func TestRecover_UsesMajorityValueAndNotesConflict(t *testing.T) {
 	all, before := three(t)
 	const file = "/etc/weir/kafka/server.properties"
 	all[2].Texts[file] = strings.Replace(all[2].Texts[file], "log.retention.hours=168", "log.retention.hours=9", 1)
-	found, problems := stack.Recover(all, nil)
+	found, problems := recovery.Recover(all, nil)
 	if len(problems) > 0 {
 		t.Fatal(problems.Err())
 	}
@@ -470,11 +482,11 @@ func TestRecover_OmitsSecrets(t *testing.T) {
 	file := stacktest.Change(t, threeMachines, map[string]string{"Kafka.config": `{ssl.keystore.password: hidden1, log.retention.hours: 9}`})
 	file = strings.Replace(file, "keep-minutes: 3h", "store: postgres://fams:hidden2@db/pages", 1)
 	cluster := recoverableCluster(t, file)
-	config, err := stack.Parse(stack.Source{Stack: "test", Root: root, Cluster: []byte(cluster)})
+	config, err := parse.Cluster(internal.Source{Stack: "test", Root: root, Cluster: []byte(cluster)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	found, problems := stack.Recover(installed(t, config, rendered(t, root, cluster)), nil)
+	found, problems := recovery.Recover(installed(t, config, rendered(t, root, cluster)), nil)
 	if len(problems) > 0 {
 		t.Fatal(problems.Err())
 	}

@@ -18,6 +18,9 @@ import (
 
 	"weir/infra/provider"
 	"weir/infra/stack"
+	"weir/infra/stack/catalog"
+	"weir/infra/stack/config"
+	"weir/infra/stack/parse"
 	"weir/provision/fleet"
 	"weir/provision/kafka/security/certificate"
 	"weir/provision/machine"
@@ -58,11 +61,11 @@ func TestSubjects_MatchProviderStates(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	config, err := stack.Parse(stack.Source{Stack: "test", Root: root, Cluster: []byte(declaredCluster)})
+	config, err := parse.Cluster(config.Source{Stack: "test", Root: root, Cluster: []byte(declaredCluster)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	subjects, err := config.Subjects(root)
+	subjects, err := catalog.Subjects(config, root)
 	if err != nil {
 		t.Fatal(err)
 	}

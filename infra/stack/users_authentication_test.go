@@ -6,15 +6,19 @@ import (
 	"strings"
 	"testing"
 
-	"weir/infra/stack"
+	"weir/infra/stack/catalog"
+	"weir/infra/stack/component/users"
+	"weir/infra/stack/config"
+	"weir/infra/stack/parse"
 	"weir/provision/kafka/access"
 )
 
 const withOAuth = "tls: {}, security: {oauth: {issuer: 'https://idp.example', jwksUrl: 'https://idp.example/keys', audience: kafka}}"
 
-func parseUsers(t *testing.T, kafka, users string) (stack.Config, error) {
+func parseUsers(t *testing.T, kafka, users string) (config.Config, error) {
 	t.Helper()
-	return stack.Parse(stack.Source{Stack: "test", Root: projectWithJobs(t), Cluster: []byte(recoverableCluster(t, fmt.Sprintf(`config:
+	root := projectWithJobs(t)
+	return parse.Cluster(config.Source{Stack: "test", Root: root, Cluster: []byte(recoverableCluster(t, fmt.Sprintf(`config:
   weir:cluster:
     machines: [{name: a, address: 172.30.77.11, container: true}]
     kafka: {mode: kraft, version: 4.4.0, %s}
@@ -50,13 +54,13 @@ func TestWithUsers_RecoversAuthentication(t *testing.T) {
 		t.Fatal(err)
 	}
 	var rules []access.Rule
-	for _, u := range declared.Inventory("/project").Users {
+	for _, u := range catalog.Inventory(declared, "/project").Users {
 		for _, a := range u.ACLs {
 			rules = append(rules, access.Rule{Principal: access.Principal(u.KafkaName()), ACL: a})
 		}
 	}
-	got := declared.WithUsers(rules, map[string][]string{"shop": {access.SCRAM512}}).
-		WithQuotas([]access.Limits{{User: "oauth:7@clients", Quotas: map[string]float64{"producer_byte_rate": 5}}})
+	got := users.WithQuotas(users.With(declared, rules, map[string][]string{"shop": {access.SCRAM512}}),
+		[]access.Limits{{User: "oauth:7@clients", Quotas: map[string]float64{"producer_byte_rate": 5}}})
 	if !reflect.DeepEqual(got.Users, declared.Users) {
 		t.Errorf("got  %+v\nwant %+v", got.Users, declared.Users)
 	}
@@ -65,7 +69,8 @@ func TestWithUsers_RecoversAuthentication(t *testing.T) {
 func TestExporter_ReadsCertificatesOnlyWithMTLSUsers(t *testing.T) {
 	for users, want := range map[string]bool{"a: {}": false, "a: {authentication: mtls}": true} {
 		c, err := parseUsers(t, "tls: {}, security: {}", users)
-		if got := strings.Contains(fmt.Sprint(c.Inventory("/project").Users), "Read on topic "+access.CertificatesTopic); err != nil || got != want {
+		got := strings.Contains(fmt.Sprint(catalog.Inventory(c, "/project").Users), "Read on topic "+access.CertificatesTopic)
+		if err != nil || got != want {
 			t.Errorf("%s: got %t, %v; want %t", users, got, err, want)
 		}
 	}

@@ -9,6 +9,10 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 
 	"weir/infra/stack"
+	"weir/infra/stack/export"
+	"weir/infra/stack/parse"
+	"weir/infra/stack/parse/parsetest"
+	"weir/infra/stack/survey"
 	"weir/provision/kafka/access"
 )
 
@@ -41,20 +45,21 @@ func TestDefaultQuotas_ApplyOnlyToDeclaredUsers(t *testing.T) {
 
 func TestDefaultQuotas_Validation(t *testing.T) {
 	for _, c := range []struct{ file, quotas, want string }{
-		{strings.Replace(securedFile, ", security: {}", "", 1), "request_percentage: 50", "defaultQuotas: requires kafka.security"},
-		{securedFile, "producer_bytes_rate: 1", "did you mean producer_byte_rate?"},
-		{securedFile, "producer_byte_rate: 0", "must be greater than 0"},
-		{securedFile, "producer_byte_rate: 1.5", "must be a whole number"},
+		{strings.Replace(parsetest.SecuredFile, ", security: {}", "", 1), "request_percentage: 50", "defaultQuotas: requires kafka.security"},
+		{parsetest.SecuredFile, "producer_bytes_rate: 1", "did you mean producer_byte_rate?"},
+		{parsetest.SecuredFile, "producer_byte_rate: 0", "must be greater than 0"},
+		{parsetest.SecuredFile, "producer_byte_rate: 1.5", "must be a whole number"},
 	} {
-		if _, err := stack.ParseFile(source("prod"), []byte(c.file+"    defaultQuotas: {"+c.quotas+"}\n")); !strings.Contains(fmt.Sprint(err), c.want) {
+		_, err := parse.File(parsetest.Source("prod"), []byte(c.file+"    defaultQuotas: {"+c.quotas+"}\n"))
+		if !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%s: got %v, want %s", c.quotas, err, c.want)
 		}
 	}
 }
 
 func TestDefaultQuotas_ExportNamesNewLimits(t *testing.T) {
-	c := revision(t, securedFile+"    defaultQuotas: {request_percentage: 50}\n").Config
-	got, err := c.Export(stack.Existing{Passwords: map[string][]string{"shop": access.Mechanisms()}})
+	c := parsetest.Offline(t, parsetest.SecuredFile+"    defaultQuotas: {request_percentage: 50}\n")
+	got, err := export.Undeclared(c, export.Existing{Passwords: map[string][]string{"shop": access.Mechanisms()}})
 	if want := "defaultQuotas to user shop"; err != nil || !strings.Contains(fmt.Sprint(got.Notes), want) {
 		t.Errorf("got %q, %v; want %s", got.Notes, err, want)
 	}
@@ -67,8 +72,8 @@ func TestDefaultQuotas_Recover(t *testing.T) {
 		{"one user is unlimited", shared + ", c: {}", "map[] map[request_percentage:50] map[]"},
 		{"single user", "a: {quotas: {request_percentage: 50}}", "map[] map[request_percentage:50] map[]"},
 	} {
-		r := stack.Recovered{Config: revision(t, securedFile+"    users: {"+c.users+"}\n").Config}
-		r.Simplify(nil)
+		r := survey.Recovered{Config: parsetest.Offline(t, parsetest.SecuredFile+"    users: {"+c.users+"}\n")}
+		export.Simplify(&r, nil)
 		if got := fmt.Sprint(r.Config.DefaultQuotas, r.Config.Users["a"].Quotas, r.Config.Users["c"].Quotas); got != c.want {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
 		}

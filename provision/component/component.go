@@ -14,10 +14,10 @@
 //     files, and a Descriptor function. List the descriptor in provision/component/catalog.
 //  3. Define the resource as a lifecycle.Resource in infra/provider/NAME.go, with a descriptor, and list it in resources.go. Run `make generate`,
 //     which the following steps depend on.
-//  4. Add the section of the stack file to infra/internal/config/config.go, and an alias for its type to infra/stack/stack.go.
+//  4. Add the section of the stack file to infra/stack/config/config.go.
 //     Run `make generate` again, which adds the section to weir:index:Cluster.
-//  5. Implement component.Server in infra/internal/component/NAME. Name its resources with Declaration.Name, and give them
-//     Declaration.Options. List the server in infra/internal/catalog.
+//  5. Implement component.Server in infra/stack/component/NAME. Name its resources with Declaration.Name, and give them
+//     Declaration.Options. List the server in infra/stack/catalog.
 //  6. Create ops/internal/components/NAME, with a Descriptor function for the check, the rolling restart and the other parts
 //     that apply, and a Status type with its Query. List the descriptor in ops/internal/components. Put any commands in
 //     the subpackage NAMEcmd, and list them in ops/internal/root/groups.go.

@@ -6,7 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	program "weir/infra/stack"
+	"weir/infra/stack/config"
+	"weir/infra/stack/parse"
 	"weir/provision/kafka"
 	"weir/provision/machine"
 	"weir/testenv"
@@ -38,7 +39,7 @@ func TestConfig_MatchesComparedCluster(t *testing.T) {
 	}
 	golden.File(t, "testdata/config.yaml", strings.ReplaceAll(c.config(), key, "/keys/id"))
 	_, section, _ := strings.Cut(c.config(), "  weir:cluster:\n")
-	cfg, err := program.Parse(program.Source{
+	cfg, err := parse.Cluster(config.Source{
 		Stack: "bench", Root: t.TempDir(), Cluster: []byte(section),
 		Exists: func(path string) bool { _, err := os.Stat(path); return err == nil },
 	})
@@ -47,7 +48,7 @@ func TestConfig_MatchesComparedCluster(t *testing.T) {
 	}
 	for by, mode := range map[metadataMode]string{modeZooKeeper: "", modeDualWrite: "kraft", modeKRaft: "kraft"} {
 		_, section, _ := strings.Cut(c.configFor(by), "  weir:cluster:\n")
-		is, err := program.Parse(program.Source{
+		is, err := parse.Cluster(config.Source{
 			Stack: "bench", Root: t.TempDir(), Cluster: []byte(section),
 			Exists: func(path string) bool { _, err := os.Stat(path); return err == nil },
 		})
@@ -58,7 +59,9 @@ func TestConfig_MatchesComparedCluster(t *testing.T) {
 	for mode, version := range map[kafka.Mode]string{kafka.KRaft: kafka.Newest, kafka.ZooKeeper: kafka.DefaultVersion} {
 		r := roll{site: &site{cluster: c}, version: version, mode: mode, installed: setup{settings: kafkaDefaults}}
 		_, section, _ := strings.Cut(r.stackFile(), "  weir:cluster:\n")
-		is, err := program.Parse(program.Source{Stack: "bench", Root: t.TempDir(), Cluster: []byte(section), Exists: func(string) bool { return true }})
+		is, err := parse.Cluster(config.Source{
+			Stack: "bench", Root: t.TempDir(), Cluster: []byte(section), Exists: func(string) bool { return true },
+		})
 		if err != nil {
 			t.Fatal(err)
 		}

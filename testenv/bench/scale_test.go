@@ -5,7 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	program "weir/infra/stack"
+	"weir/infra/stack/config"
+	"weir/infra/stack/parse"
 )
 
 func TestScaleConfig_IsValid(t *testing.T) {
@@ -14,7 +15,9 @@ func TestScaleConfig_IsValid(t *testing.T) {
 		machines[i].Name, machines[i].Address = machineAt(i)
 	}
 	_, section, _ := strings.Cut(scaleConfig(machines, 2000), "  weir:cluster:\n")
-	cfg, err := program.Parse(program.Source{Stack: stack, Root: t.TempDir(), Cluster: []byte(section), Exists: func(string) bool { return true }})
+	cfg, err := parse.Cluster(config.Source{
+		Stack: stack, Root: t.TempDir(), Cluster: []byte(section), Exists: func(string) bool { return true },
+	})
 	if err != nil || len(cfg.Topics) != 2000 {
 		t.Errorf("got %d topics and %v, want 2000", len(cfg.Topics), err)
 	}

@@ -9,7 +9,8 @@
 //
 // The suites create their own containers with generated keys, and remove them even after a kill. They do not touch the local
 // stack. ops verify checks the containers' free space, so a tenth of Docker's disk, or 50 GiB, must stay free. Test durations
-// are recorded in bin/times. WEIR_E2E_SYSTEM=ubuntu, debian13 or uutils replaces Debian 12 on the machines that belong to no cluster.
+// are recorded in bin/times. WEIR_E2E_SYSTEM=ubuntu, debian13 or uutils replaces Debian 12 on the machines
+// that belong to no cluster.
 // WEIR_E2E_PROCEDURE_SUBNET moves the cluster of the suite procedures to another /24. WEIR_E2E_RELEASED names a built checkout
 // of the last release, which the soak tests otherwise build from the Git history.
 // The scripts in testdata/script run against the shared cluster:

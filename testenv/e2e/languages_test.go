@@ -6,7 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"weir/infra/stack"
+	"weir/infra/stack/catalog"
+	"weir/infra/stack/config"
+	"weir/infra/stack/parse"
 	"weir/provision/release"
 )
 
@@ -157,8 +159,9 @@ func testExamples_CloudWithMocks(t *testing.T) {
 	g := newGuest(t).in("hetzner", "AWS_EC2_METADATA_DISABLED=true")
 	g.must(t, 0, npmInstall+` && node_modules/.bin/tsc && cp "$REPO/testenv/e2e/testdata/languages/mocks.js" .`)
 	inputs := g.must(t, 0, "node mocks.js")
-	c, err := stack.Parse(stack.Source{Stack: "dev", Cluster: []byte(inputs), Offline: true})
-	if err != nil || len(c.Machines) != 3 || c.Machines[2].Address != "10.20.1.13" || c.Machines[2].HostKey == "" || len(c.Warnings()) > 0 {
+	c, err := parse.Cluster(config.Source{Stack: "dev", Cluster: []byte(inputs), Offline: true})
+	if err != nil || len(c.Machines) != 3 || c.Machines[2].Address != "10.20.1.13" || c.Machines[2].HostKey == "" ||
+		len(catalog.Warnings(c)) > 0 {
 		t.Errorf("got error %v for the inputs %s, want three machines with private addresses and host keys, and no warning", err, inputs)
 	}
 }

@@ -120,7 +120,8 @@ func (c lostEnsemble) writeOld(t *testing.T, from, to int) (leader int) {
 	var messages []*sarama.ProducerMessage
 	for n := from; n < to; n++ {
 		messages = append(messages, &sarama.ProducerMessage{
-			Topic: undeclaredTopic, Value: sarama.StringEncoder(strconv.Itoa(n)), Timestamp: time.Now().AddDate(0, 0, -30),
+			Topic: undeclaredTopic, Value: sarama.StringEncoder(strconv.Itoa(n)),
+			Timestamp: time.Now().AddDate(0, 0, -30),
 		})
 	}
 	if err := producer.SendMessages(messages); err != nil {

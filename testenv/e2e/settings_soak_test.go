@@ -13,7 +13,8 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/infra/stack"
+	"weir/infra/stack/catalog"
+	"weir/infra/stack/config"
 	"weir/infra/stack/stacktest"
 )
 
@@ -23,8 +24,8 @@ func TestSettings_ChangedAndRevertedWithoutLoss_Soak(t *testing.T) {
 	p := cluster(t)
 	restoreOnCleanup(t, p)
 	l := startLoad(t, "all-keys", brokers)
-	changes := changedAs(stack.Rolls)
-	maps.Copy(changes, changedAs(stack.Live))
+	changes := changedAs(config.Rolls)
+	maps.Copy(changes, changedAs(config.Live))
 	delete(changes, "Kafka.dataDir")          // covered by the test for losing the only replica
 	delete(changes, "Kafka.dataDirs")         // covered by the test for data on a removed disk
 	delete(changes, "Kafka.startWaitSeconds") // invalid together with plain
@@ -67,8 +68,8 @@ func TestSettings_ChangedWithClusterStopped_Soak(t *testing.T) {
 	l := startLoad(t, "stopped", brokers)
 	time.Sleep(5 * time.Second) // produce some messages
 	l.finish(t)
-	together := changedAs(stack.Refused)
-	maps.DeleteFunc(together, func(key, _ string) bool { return !strings.Contains(stack.Changes()[key].Note, "stop the brokers") })
+	together := changedAs(config.Refused)
+	maps.DeleteFunc(together, func(key, _ string) bool { return !strings.Contains(catalog.Changes()[key].Note, "stop the brokers") })
 	if len(together) == 0 {
 		t.Fatal("there is no such key")
 	}

@@ -6,14 +6,15 @@ import (
 	"strings"
 	"testing"
 
-	"weir/infra/stack"
+	"weir/infra/stack/catalog"
+	"weir/infra/stack/config"
 	"weir/infra/stack/stacktest"
 )
 
 // changedAs returns an alternative value for each server setting whose change is applied as how specifies.
-func changedAs(how stack.How) map[string]string {
+func changedAs(how config.How) map[string]string {
 	others := stacktest.Others()
-	maps.DeleteFunc(others, func(key, _ string) bool { return stack.Changes()[key].How != how })
+	maps.DeleteFunc(others, func(key, _ string) bool { return catalog.Changes()[key].How != how })
 	return others
 }
 
@@ -29,7 +30,7 @@ func testUp_RejectsSettingsThatWouldSplitCluster(t *testing.T) {
 	const files = "cat /etc/weir/*/*.properties /etc/systemd/system/weir-*.service /var/lib/weir/manifest/*; stat -c '%n %U %a' /var/lib/weir/*"
 	before, filesBefore := serverPIDs(t), inside(t, "weir-1", "sh", "-c", files)
 	for _, c := range []struct{ verb, section string }{{"preview", "Kafka."}, {"up", "ZooKeeper."}} {
-		refused := changedAs(stack.Refused)
+		refused := changedAs(config.Refused)
 		// A change of Kafka version is rejected by the ZooKeeper resource, which is processed first.
 		maps.DeleteFunc(refused, func(key, _ string) bool { return !strings.HasPrefix(key, c.section) || key == "Kafka.version" })
 		if c.verb == "up" {

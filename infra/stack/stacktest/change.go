@@ -12,7 +12,7 @@ import (
 )
 
 // Others returns a non-default YAML value for each server setting that can be changed independently on a
-// three-machine cluster. Keys are named as in stack.Changes.
+// three-machine cluster. Keys are named as in catalog.Changes.
 func Others() map[string]string {
 	return map[string]string{
 		"ZooKeeper.clientPort": "2182", "ZooKeeper.peerPort": "2889", "ZooKeeper.electionPort": "3889",

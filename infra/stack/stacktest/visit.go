@@ -3,12 +3,12 @@ package stacktest
 import (
 	"reflect"
 
-	"weir/infra/internal/config"
+	"weir/infra/stack/config"
 )
 
 // Value is one occurrence of a key that holds a value rather than further keys.
 type Value struct {
-	// Keys leads from a top-level key to this one. Keys are named as in stack.Changes.
+	// Keys leads from a top-level key to this one. Keys are named as in catalog.Changes.
 	Keys []string
 	// Field can be set, unless it is part of a map's entry.
 	Field reflect.Value

@@ -8,14 +8,15 @@ import (
 	"github.com/google/renameio/v2"
 	"github.com/spf13/cobra"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
+	"weir/infra/stack/stackfile"
 	"weir/ops/internal/app"
 	"weir/ops/internal/exit"
 	"weir/provision/message/hint"
 )
 
 func (a commands) addUserCommand() *cobra.Command {
-	var u stack.User
+	var u config.User
 	c := &cobra.Command{
 		Use:   "add NAME",
 		Short: "Add a user to the stack file",
@@ -36,7 +37,7 @@ A topic or group name that ends in * is a prefix pattern.`,
 	return c
 }
 
-func (a commands) addUser(name string, u stack.User) error {
+func (a commands) addUser(name string, u config.User) error {
 	p, err := a.Project()
 	if err != nil {
 		return err
@@ -60,7 +61,7 @@ func (a commands) addUser(name string, u stack.User) error {
 	if err != nil {
 		return err
 	}
-	if text, err = stack.WithUser(text, name, u); err != nil {
+	if text, err = stackfile.WithUser(text, name, u); err != nil {
 		return err
 	}
 	if _, err := app.ParseConfig(p, a.Stack, text); err != nil {

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
 	"weir/ops/internal/app"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/opsconn"
@@ -17,7 +17,7 @@ import (
 )
 
 // scramMechanisms returns the SCRAM mechanisms that any of the custom listeners enables.
-func scramMechanisms(k stack.Kafka) []string {
+func scramMechanisms(k config.Kafka) []string {
 	var enabled []string
 	for _, l := range k.Listeners {
 		enabled = append(enabled, listener.Listener{Name: l.Name, Protocol: l.Protocol}.Mechanisms(k.Config)...)

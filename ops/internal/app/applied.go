@@ -7,7 +7,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"weir/infra/stack"
+	stackapplied "weir/infra/stack/applied"
+	"weir/infra/stack/config"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/ui/table"
@@ -42,7 +43,7 @@ func DescribeEdits(keys []string) string {
 // UseApplied makes the rest of the command read the configuration of the last successful update instead of the stack file,
 // and returns that configuration. Only the SSH login still comes from the stack file, if that is valid. The caller owns dir,
 // in which the substitute is written.
-func (a *App) UseApplied(ctx context.Context, s *drive.Stack, dir string) (applied stack.Record, err error) {
+func (a *App) UseApplied(ctx context.Context, s *drive.Stack, dir string) (applied stackapplied.Record, err error) {
 	p := s.Project
 	if err := p.CheckStackFileCluster(a.Stack); err != nil {
 		return applied, exit.Usage(err)
@@ -76,7 +77,7 @@ func (a *App) UseApplied(ctx context.Context, s *drive.Stack, dir string) (appli
 }
 
 // Applied returns the configuration of the last successful update, or an error that explains how to record it.
-func Applied(ctx context.Context, s *drive.Stack) (stack.Record, error) {
+func Applied(ctx context.Context, s *drive.Stack) (stackapplied.Record, error) {
 	applied, err := s.Applied(ctx)
 	if errors.Is(err, drive.ErrNotRecorded) {
 		err = hint.Wrap(err, "check with `ops preview` that the checkout has no unwanted edits, then run `ops up`, which records it")
@@ -85,11 +86,13 @@ func Applied(ctx context.Context, s *drive.Stack) (stack.Record, error) {
 }
 
 // appliedFile returns the stack file for a record, with the checkout's SSH login if that results in a valid file.
-func (a *App) appliedFile(ctx context.Context, s *drive.Stack, applied stack.Record) (text []byte, config stack.Config, err error) {
-	candidates := []stack.Record{applied}
+func (a *App) appliedFile(
+	ctx context.Context, s *drive.Stack, applied stackapplied.Record,
+) (text []byte, config config.Config, err error) {
+	candidates := []stackapplied.Record{applied}
 	if config, err := a.readUnpinned(s.Project); err == nil {
 		if declared, err := s.Declared(ctx, config); err == nil {
-			candidates = []stack.Record{applied.WithLogin(declared), applied}
+			candidates = []stackapplied.Record{applied.WithLogin(declared), applied}
 		}
 	}
 	for _, r := range candidates {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"weir/infra/stack/catalog"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/opsconn"
@@ -70,7 +71,7 @@ func (a *App) declared(ctx context.Context, p drive.Project, s *drive.Stack) (in
 	if err != nil {
 		return inventory.Cluster{}, err
 	}
-	return config.Inventory(p.Root), nil
+	return catalog.Inventory(config, p.Root), nil
 }
 
 // ReadInventory reads a file written by ops stack inventory. Relative paths are resolved against the file's

@@ -14,6 +14,11 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 
 	"weir/infra/stack"
+	"weir/infra/stack/catalog"
+	"weir/infra/stack/config"
+	"weir/infra/stack/containers"
+	"weir/infra/stack/parse"
+	"weir/infra/stack/stackfile"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/topics/traffic"
@@ -26,7 +31,7 @@ import (
 // OpenedStack is a stack together with its validated config.
 type OpenedStack struct {
 	*drive.Stack
-	Config stack.Config
+	Config config.Config
 }
 
 // Using returns a copy of s with the same config and a different stack handle.
@@ -42,14 +47,14 @@ func (a *App) Open(ctx context.Context) (*OpenedStack, error) {
 	if err != nil {
 		return nil, err
 	}
-	config, err := Interruptible(ctx, func() (stack.Config, error) { return a.ReadConfig(p) })
+	config, err := Interruptible(ctx, func() (config.Config, error) { return a.ReadConfig(p) })
 	if err != nil {
 		return nil, err
 	}
 	if s, err = WithLogins(ctx, s, config); err != nil {
 		return nil, err
 	}
-	if err := a.Unlock(config.Inventory(p.Root).Machines); err != nil {
+	if err := a.Unlock(catalog.Inventory(config, p.Root).Machines); err != nil {
 		return nil, err
 	}
 	return &OpenedStack{s, config}, nil
@@ -86,28 +91,28 @@ func asPlanned(program pulumi.RunFunc, file string) pulumi.RunFunc {
 }
 
 // ReadConfig reads and validates the stack's config.
-func (a *App) ReadConfig(p drive.Project) (stack.Config, error) {
+func (a *App) ReadConfig(p drive.Project) (config.Config, error) {
 	if err := p.CheckStackFileCluster(a.Stack); err != nil {
-		return stack.Config{}, exit.Usage(err)
+		return config.Config{}, exit.Usage(err)
 	}
 	file := p.StackFile(a.Stack)
 	text, err := p.ReadStackFile(a.Stack)
 	if errors.Is(err, fs.ErrNotExist) {
 		others, _ := p.Declared(a.Stack)
-		return stack.Config{}, exit.Usage(hint.Wrap(fmt.Errorf("stack %s has no stack file (%s)%s", a.Stack, file, others), "%s", p.WriteFile(a.Stack)))
+		return config.Config{}, exit.Usage(hint.Wrap(fmt.Errorf("stack %s has no stack file (%s)%s", a.Stack, file, others), "%s", p.WriteFile(a.Stack)))
 	}
 	if _, tooLarge := errors.AsType[*problem.Error](err); tooLarge {
-		return stack.Config{}, exit.Usage(fmt.Errorf("%s: %w", file, err))
+		return config.Config{}, exit.Usage(fmt.Errorf("%s: %w", file, err))
 	}
 	if err != nil {
-		return stack.Config{}, err
+		return config.Config{}, err
 	}
 	if err := p.CheckDeclaresCluster(a.Stack, text); err != nil {
-		return stack.Config{}, exit.Usage(err)
+		return config.Config{}, exit.Usage(err)
 	}
 	config, err := ParseConfig(p, a.Stack, text)
 	if err == nil && len(a.ExcludedMachines) > 0 {
-		config, err = config.Without(source(p, a.Stack), text, a.ExcludedMachines)
+		config, err = parse.Without(config, source(p, a.Stack), text, a.ExcludedMachines)
 	}
 	if err != nil {
 		return config, exit.Usage(fmt.Errorf("%s: %w", file, err))
@@ -116,13 +121,13 @@ func (a *App) ReadConfig(p drive.Project) (stack.Config, error) {
 }
 
 // DeclaredConfig is like ReadConfig, but returns the last applied config if the cluster is a Cluster resource.
-func (a *App) DeclaredConfig(ctx context.Context, p drive.Project) (stack.Config, error) {
+func (a *App) DeclaredConfig(ctx context.Context, p drive.Project) (config.Config, error) {
 	if !p.HasOwnProgram() && !a.SelectsClusterResource() {
 		return a.ReadConfig(p)
 	}
 	s, err := a.Engine(p) // fetches a remote state
 	if err != nil {
-		return stack.Config{}, err
+		return config.Config{}, err
 	}
 	if !a.SelectsClusterResource() {
 		return a.ReadConfig(p)
@@ -133,7 +138,7 @@ func (a *App) DeclaredConfig(ctx context.Context, p drive.Project) (stack.Config
 }
 
 // ConfigWithoutKeys is like DeclaredConfig, but also succeeds on a host without the SSH key or the host keys.
-func (a *App) ConfigWithoutKeys(ctx context.Context, p drive.Project) (stack.Config, error) {
+func (a *App) ConfigWithoutKeys(ctx context.Context, p drive.Project) (config.Config, error) {
 	config, declaredErr := a.DeclaredConfig(ctx, p)
 	if declaredErr == nil || a.SelectsClusterResource() {
 		return config, declaredErr
@@ -145,7 +150,7 @@ func (a *App) ConfigWithoutKeys(ctx context.Context, p drive.Project) (stack.Con
 	src := source(p, a.Stack)
 	src.Exists = nil
 	src.Unpinned = true
-	config, err = stack.ParseFile(src, text)
+	config, err = parse.File(src, text)
 	if err != nil {
 		return config, declaredErr
 	}
@@ -153,19 +158,19 @@ func (a *App) ConfigWithoutKeys(ctx context.Context, p drive.Project) (stack.Con
 }
 
 // ParseConfig parses the contents of a stack file.
-func ParseConfig(p drive.Project, name string, text []byte) (stack.Config, error) {
-	return stack.ParseFile(source(p, name), text)
+func ParseConfig(p drive.Project, name string, text []byte) (config.Config, error) {
+	return parse.File(source(p, name), text)
 }
 
 // ParseUnpinned is like ParseConfig, but allows missing host keys.
-func ParseUnpinned(p drive.Project, name string, text []byte) (stack.Config, error) {
+func ParseUnpinned(p drive.Project, name string, text []byte) (config.Config, error) {
 	src := source(p, name)
 	src.Unpinned = true
-	return stack.ParseFile(src, text)
+	return parse.File(src, text)
 }
 
 // readUnpinned is like ReadConfig, but allows missing host keys.
-func (a *App) readUnpinned(p drive.Project) (config stack.Config, err error) {
+func (a *App) readUnpinned(p drive.Project) (config config.Config, err error) {
 	if err := p.CheckStackFileCluster(a.Stack); err != nil {
 		return config, err
 	}
@@ -179,7 +184,7 @@ func (a *App) readUnpinned(p drive.Project) (config stack.Config, err error) {
 // Unconfirmed returns the machines whose host keys have not been confirmed yet, with the credentials for their jump
 // hosts. It returns nil if the config is invalid; [App.ReadConfig] reports the error.
 func (a *App) Unconfirmed(ctx context.Context, p drive.Project) ([]remote.Host, error) {
-	config, err := Interruptible(ctx, func() (stack.Config, error) { return a.readUnpinned(p) })
+	config, err := Interruptible(ctx, func() (config.Config, error) { return a.readUnpinned(p) })
 	if err != nil {
 		return nil, nil
 	}
@@ -201,19 +206,22 @@ func (a *App) Unconfirmed(ctx context.Context, p drive.Project) ([]remote.Host, 
 	if err != nil {
 		return nil, err
 	}
-	return unconfirmed(), a.Unlock(config.Inventory(p.Root).Machines)
+	return unconfirmed(), a.Unlock(catalog.Inventory(config, p.Root).Machines)
 }
 
-func source(p drive.Project, name string) stack.Source {
+func source(p drive.Project, name string) config.Source {
 	home, _ := os.UserHomeDir() // if there is no home directory, parsing reports any path that uses ~
-	return stack.Source{Stack: name, Root: p.Root, Home: home, Exists: stack.Readable, JobPorts: stack.PortsIn(p.StateFile(name))}
+	return config.Source{
+		Stack: name, Root: p.Root, Home: home, Exists: config.Readable,
+		JobPorts: catalog.Jobs().PortsIn(p.StateFile(name)),
+	}
 }
 
 // Review prints the warnings for a stack's config. It fails if a job rejects its flags, if the containers
 // belong to another project, or if a secret reference cannot be resolved.
 func (a *App) Review(ctx context.Context, s *OpenedStack) error {
 	if s.Config.ContainerCount() > 0 {
-		if foreign := (*stack.ForeignError)(nil); errors.As(a.CheckOwner(ctx, s.Config.Name), &foreign) {
+		if foreign := (*containers.ForeignError)(nil); errors.As(a.CheckOwner(ctx, s.Config.Name), &foreign) {
 			return exit.Usage(foreign) // ops up reports an unreachable container engine later
 		}
 	}
@@ -222,26 +230,26 @@ func (a *App) Review(ctx context.Context, s *OpenedStack) error {
 		a.WarnOfConfig(s.Config, file)
 	}
 	text, _ := os.ReadFile(file) // best effort; only needed for line numbers
-	if err := stack.Located(text, s.Config.CheckJobs(ctx, s.Project.Root)).Err(); err != nil {
+	if err := stackfile.Located(text, catalog.CheckJobs(ctx, s.Config, s.Project.Root)).Err(); err != nil {
 		return exit.Usage(fmt.Errorf("%s: %w", file, err))
 	}
-	return s.Resolve(ctx, s.Config.UsedSecrets())
+	return s.Resolve(ctx, catalog.UsedSecrets(s.Config))
 }
 
 // RefuseUnsafe fails if the stack file has a setting that may be deployed, but must not be applied.
 func (a *App) RefuseUnsafe(s *OpenedStack) error {
 	file := s.Project.StackFile(s.Name)
 	text, _ := os.ReadFile(file) // best effort; only needed for line numbers
-	if err := stack.Located(text, s.Config.Unsafe()).Err(); err != nil {
+	if err := stackfile.Located(text, catalog.Unsafe(s.Config)).Err(); err != nil {
 		return exit.Usage(fmt.Errorf("%s: %w", Relative(file), err))
 	}
 	return nil
 }
 
 // WarnOfConfig prints a config's warnings with their line numbers in the stack file.
-func (a *App) WarnOfConfig(config stack.Config, file string) {
+func (a *App) WarnOfConfig(config config.Config, file string) {
 	text, _ := os.ReadFile(file) // best effort; only needed for line numbers
-	for _, w := range stack.Located(text, config.Warnings()) {
+	for _, w := range stackfile.Located(text, catalog.Warnings(config)) {
 		a.Console.Warn(w.String())
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"weir/infra/stack/catalog"
 	"weir/ops/internal/drive"
 )
 
@@ -28,7 +29,7 @@ func TestParseConfig_KeepsJobPortFromSharedState(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, want := config.Inventory(p.Root).Jobs[0].MetricsAddress, "127.0.0.1:9402"; got != want {
+	if got, want := catalog.Inventory(config, p.Root).Jobs[0].MetricsAddress, "127.0.0.1:9402"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }

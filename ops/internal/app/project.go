@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"sync"
 
-	"weir/infra/stack"
+	"weir/infra/stack/containers"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
 	"weir/provision/message/hint"
@@ -122,7 +122,7 @@ func (a *App) Target() hint.Target {
 	return t
 }
 
-// CheckOwner returns a [stack.ForeignError] if the named cluster's containers belong to another project. It
+// CheckOwner returns a [containers.ForeignError] if the named cluster's containers belong to another project. It
 // does nothing when an inventory file is used, because there is no project.
 func (a *App) CheckOwner(ctx context.Context, cluster string) error {
 	if a.Inventory != "" {
@@ -132,19 +132,19 @@ func (a *App) CheckOwner(ctx context.Context, cluster string) error {
 	if err != nil {
 		return err
 	}
-	return stack.CheckOwner(ctx, p.Root, cluster)
+	return containers.CheckOwner(ctx, p.Root, cluster)
 }
 
-// containerState returns a function like [stack.ContainerState] that reports another project's containers as
+// containerState returns a function like [containers.State] that reports another project's containers as
 // missing. It checks ownership only once.
 func (a *App) containerState() func(ctx context.Context, cluster, machine string) (string, error) {
 	var once sync.Once
-	var foreign *stack.ForeignError
+	var foreign *containers.ForeignError
 	return func(ctx context.Context, cluster, machine string) (string, error) {
 		once.Do(func() { errors.As(a.CheckOwner(ctx, cluster), &foreign) })
 		if foreign != nil {
 			return "missing (" + foreign.Kind + " " + foreign.Name + " " + foreign.Reason + ")", nil
 		}
-		return stack.ContainerState(ctx, cluster, machine)
+		return containers.State(ctx, cluster, machine)
 	}
 }

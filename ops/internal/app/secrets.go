@@ -7,7 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"weir/infra/stack"
+	"weir/infra/stack/catalog"
+	"weir/infra/stack/config"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
 	"weir/provision/remote"
@@ -19,7 +20,7 @@ import (
 const secretTimeout = 20 * time.Second
 
 // WithLogins is like WithHostKeys, but first resolves the references among the SSH secrets.
-func WithLogins(ctx context.Context, s *drive.Stack, config stack.Config) (*drive.Stack, error) {
+func WithLogins(ctx context.Context, s *drive.Stack, config config.Config) (*drive.Stack, error) {
 	if err := s.Resolve(ctx, sshSecrets(config)); err != nil {
 		return nil, err
 	}
@@ -28,13 +29,13 @@ func WithLogins(ctx context.Context, s *drive.Stack, config stack.Config) (*driv
 
 // WithHostKeys returns a copy of the stack that uses the current SSH settings from the stack file. It resolves no
 // reference. For a secret whose current value is unknown, the stack uses the value of the last update.
-func WithHostKeys(s *drive.Stack, config stack.Config) *drive.Stack {
+func WithHostKeys(s *drive.Stack, cfg config.Config) *drive.Stack {
 	values := map[string]string{}
-	if config.Secrets != (stack.Secrets{}) {
+	if cfg.Secrets != (config.Secrets{}) {
 		values = s.Resolved()
 	}
 	encrypted := func(key string) bool { _, referenced := values[key]; return !referenced }
-	if slices.ContainsFunc(sshSecrets(config), encrypted) {
+	if slices.ContainsFunc(sshSecrets(cfg), encrypted) {
 		ctx, cancel := context.WithTimeout(context.Background(), secretTimeout)
 		defer cancel()
 		decrypted, _ := s.Secrets(ctx) // on failure, the error is reported when a secret is needed
@@ -42,11 +43,11 @@ func WithHostKeys(s *drive.Stack, config stack.Config) *drive.Stack {
 	}
 	for key, value := range values {
 		if value != "" {
-			config.Secrets.Put(key, stack.NewSecret(value))
+			cfg.Secrets.Put(key, config.NewSecret(value))
 		}
 	}
 	var all, hosts []remote.Host
-	for _, m := range config.Inventory(s.Project.Root).Machines {
+	for _, m := range catalog.Inventory(cfg, s.Project.Root).Machines {
 		all = append(all, withoutPlaceholders(m.Host))
 		if !m.Host.Container {
 			hosts = append(hosts, withoutPlaceholders(m.Host))
@@ -57,7 +58,7 @@ func WithHostKeys(s *drive.Stack, config stack.Config) *drive.Stack {
 
 // withoutPlaceholders removes the values that a parsed stack file has instead of its secrets.
 func withoutPlaceholders(h remote.Host) remote.Host {
-	placeholder := stack.NewSecret("any").String()
+	placeholder := config.NewSecret("any").String()
 	for _, secret := range []*string{&h.PrivateKey, &h.Passphrase, &h.Password, &h.SudoPassword} {
 		if *secret == placeholder {
 			*secret = ""
@@ -70,28 +71,30 @@ func withoutPlaceholders(h remote.Host) remote.Host {
 }
 
 // WithSecrets returns the config with its SSH secrets decrypted or resolved. The result must not be logged.
-func WithSecrets(ctx context.Context, s *drive.Stack, config stack.Config) (stack.Config, error) {
-	if config.Secrets == (stack.Secrets{}) {
-		return config, nil
+func WithSecrets(ctx context.Context, s *drive.Stack, cfg config.Config) (config.Config, error) {
+	if cfg.Secrets == (config.Secrets{}) {
+		return cfg, nil
 	}
-	if err := s.Resolve(ctx, sshSecrets(config)); err != nil {
-		return config, err
+	if err := s.Resolve(ctx, sshSecrets(cfg)); err != nil {
+		return cfg, err
 	}
 	decrypted, err := s.Secrets(ctx)
 	if err != nil {
-		return config, err
+		return cfg, err
 	}
 	values := s.Resolved()
 	maps.Copy(values, decrypted)
 	for key, value := range values {
-		config.Secrets.Put(key, stack.NewSecret(value))
+		cfg.Secrets.Put(key, config.NewSecret(value))
 	}
-	return config, nil
+	return cfg, nil
 }
 
 // sshSecrets returns the keys of the secrets that are needed to connect to the machines.
-func sshSecrets(config stack.Config) []string {
-	return slices.DeleteFunc(config.UsedSecrets(), func(key string) bool { return !slices.Contains(stack.SecretKeys(), key) })
+func sshSecrets(cfg config.Config) []string {
+	return slices.DeleteFunc(catalog.UsedSecrets(cfg), func(key string) bool {
+		return !slices.Contains(config.SecretKeys(), key)
+	})
 }
 
 // ReadSecret prompts for a value without echoing it. Without a terminal, it reads standard input.

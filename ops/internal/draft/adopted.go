@@ -4,7 +4,8 @@ import (
 	"maps"
 	"slices"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
+	"weir/infra/stack/stackfile"
 	"weir/provision/kafka"
 	"weir/provision/kafka/adopt"
 	"weir/provision/zookeeper"
@@ -15,23 +16,23 @@ type Adopted struct {
 	adopt.Found
 	Archive, SHA256 string
 	// Users holds the users to declare in the stack file.
-	Users map[string]stack.User
+	Users map[string]config.User
 }
 
 // Sections returns the stack file sections that describe the cluster.
 func (a Adopted) Sections() (string, error) {
-	c := stack.Config{Kafka: a.kafkaSection(), Users: a.Users}
+	c := config.Config{Kafka: a.kafkaSection(), Users: a.Users}
 	if a.Kafka.Mode != kafka.KRaft {
 		c.ZooKeeper = a.zooKeeperSection()
 	}
-	text, err := c.AdoptedSections()
+	text, err := stackfile.AdoptedSections(c)
 	return string(text), err
 }
 
-func (a Adopted) zooKeeperSection() *stack.ZooKeeper {
+func (a Adopted) zooKeeperSection() *config.ZooKeeper {
 	z := a.ZooKeeper
 	defaults := zookeeper.Spec{}.WithDefaults()
-	section := &stack.ZooKeeper{
+	section := &config.ZooKeeper{
 		Adopt:        true,
 		Members:      map[string]int{},
 		DataDir:      z.Layout.DataDir,
@@ -51,9 +52,9 @@ func (a Adopted) zooKeeperSection() *stack.ZooKeeper {
 	return section
 }
 
-func (a Adopted) kafkaSection() *stack.Kafka {
+func (a Adopted) kafkaSection() *config.Kafka {
 	k := a.Kafka
-	section := &stack.Kafka{
+	section := &config.Kafka{
 		Adopt:            true,
 		Version:          k.Version,
 		Secrets:          slices.Sorted(maps.Keys(k.Secrets)),
@@ -74,10 +75,10 @@ func (a Adopted) kafkaSection() *stack.Kafka {
 		section.DataDirs = dirs
 	}
 	if a.Archive != "" {
-		section.Release = &stack.Release{Archive: a.Archive, SHA256: a.SHA256}
+		section.Release = &config.Release{Archive: a.Archive, SHA256: a.SHA256}
 	}
 	for _, o := range k.Overrides {
-		section.Overrides = append(section.Overrides, stack.Override{
+		section.Overrides = append(section.Overrides, config.Override{
 			Machines: o.Machines, Heap: o.Heap, JVMOptions: o.JVMOptions, DataDirs: o.DataDirs, Config: o.Config,
 		})
 	}
@@ -85,7 +86,7 @@ func (a Adopted) kafkaSection() *stack.Kafka {
 }
 
 // setNodes sets the mode, and the ids and roles of the nodes.
-func setNodes(section *stack.Kafka, k kafka.Spec) {
+func setNodes(section *config.Kafka, k kafka.Spec) {
 	if k.Mode == kafka.KRaft {
 		section.Mode = string(kafka.KRaft)
 	}
@@ -105,16 +106,16 @@ func setNodes(section *stack.Kafka, k kafka.Spec) {
 	}
 }
 
-func setListeners(section *stack.Kafka, k kafka.Spec) {
+func setListeners(section *config.Kafka, k kafka.Spec) {
 	const defaultPort = 9092
 	for _, l := range k.Listened() {
-		section.Listeners = append(section.Listeners, stack.Listener(l))
+		section.Listeners = append(section.Listeners, config.Listener(l))
 	}
 	if len(section.Listeners) == 0 {
 		section.Port = unlessDefault(k.BaseListener().Port, defaultPort)
 	}
 	for _, l := range k.ExternalListeners {
-		external := stack.ExternalListener{
+		external := config.ExternalListener{
 			Name: l.Name, Port: l.Port, Protocol: l.Protocol, Bind: l.Bind, Advertised: l.Advertised,
 		}
 		if l.Advertised == "" {

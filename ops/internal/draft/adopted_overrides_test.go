@@ -4,7 +4,8 @@ import (
 	"reflect"
 	"testing"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
+	"weir/infra/stack/parse"
 	"weir/provision/kafka"
 	"weir/provision/kafka/adopt"
 )
@@ -21,7 +22,7 @@ func TestAdopted_OverridesAndVotersRoundTrip(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, err := stack.ParseFile(stack.Source{Stack: "test"}, []byte(`config:
+	c, err := parse.File(config.Source{Stack: "test"}, []byte(`config:
   weir:cluster:
     machines: [{name: a, address: 10.0.0.1}, {name: "no", address: 10.0.0.2}, {name: c, address: 10.0.0.3}]
     ssh: {agent: true, insecureIgnoreHostKey: true}

@@ -3,7 +3,7 @@ package draft
 import (
 	"testing"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
 	"weir/provision/kafka"
 	"weir/provision/kafka/adopt"
 	"weir/testenv/golden"
@@ -31,7 +31,7 @@ func everyAdoptedKey() Adopted {
 	k.Listen([]kafka.Listener{
 		{Name: "BROKER", Port: 9091, Protocol: "SASL_SSL"}, {Name: "CONTROLLER", Port: 9093, Protocol: "SSL"},
 	})
-	users := map[string]stack.User{"shop": {Read: []string{"orders"}}}
+	users := map[string]config.User{"shop": {Read: []string{"orders"}}}
 	return Adopted{Found: adopt.Found{Kafka: k}, Archive: "kafka.tgz", SHA256: "12ab", Users: users}
 }
 

@@ -12,7 +12,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
+	"weir/infra/stack/stackfile"
+	"weir/infra/stack/survey"
 	"weir/ops/internal/subnet"
 	"weir/provision/kafka"
 )
@@ -24,8 +26,8 @@ type Draft struct {
 	Containers int
 	// Subnet is the container subnet. It defaults to localSubnet.
 	Subnet   netip.Prefix
-	Machines []stack.Machine
-	SSH      stack.SSH
+	Machines []config.Machine
+	SSH      config.SSH
 	// Article reproduces the cluster from the original article exactly.
 	Article bool
 	// KRaft selects a current Kafka version in KRaft mode, without ZooKeeper.
@@ -45,7 +47,7 @@ type Draft struct {
 	// Adopted is an existing cluster to adopt, and Recovered is a weir cluster whose stack file was lost. Both
 	// are nil for a new cluster.
 	Adopted   *Adopted
-	Recovered *stack.Config
+	Recovered *config.Config
 }
 
 // sections returns the stack file sections of an adopted or recovered cluster, or "".
@@ -54,7 +56,7 @@ func (d Draft) sections() (string, error) {
 	case d.Adopted != nil:
 		return d.Adopted.Sections()
 	case d.Recovered != nil:
-		text, err := d.Recovered.Sections()
+		text, err := stackfile.Sections(*d.Recovered)
 		return string(text), err
 	}
 	return "", nil
@@ -75,7 +77,9 @@ func (d Draft) subnet() netip.Prefix { return cmp.Or(d.Subnet, localSubnet) }
 func (d Draft) YAML(name string) ([]byte, error) {
 	machines := d.Machines
 	for i := range d.Containers {
-		machines = append(machines, stack.Machine{Name: fmt.Sprintf("weir-%d", i+1), Address: subnet.Address(d.subnet(), i), Container: true})
+		machines = append(machines, config.Machine{
+			Name: fmt.Sprintf("weir-%d", i+1), Address: subnet.Address(d.subnet(), i), Container: true,
+		})
 	}
 	sections, err := d.sections()
 	if err != nil {
@@ -281,11 +285,11 @@ func scalar(text string) (string, error) {
 
 // SetRecovered replaces the draft's machines with those of a recovered cluster, keeping the SSH settings that were
 // used to reach them.
-func (d *Draft) SetRecovered(found stack.Recovered) {
+func (d *Draft) SetRecovered(found survey.Recovered) {
 	reached := d.Machines
 	d.Machines, d.Recovered = nil, &found.Config
 	for _, m := range found.Config.Machines {
-		i := slices.IndexFunc(reached, func(r stack.Machine) bool { return r.Address == found.Reached[m.Name] })
+		i := slices.IndexFunc(reached, func(r config.Machine) bool { return r.Address == found.Reached[m.Name] })
 		if i >= 0 {
 			m.User, m.Port, m.HostKey = reached[i].User, reached[i].Port, reached[i].HostKey
 			if address := cmp.Or(reached[i].SSHAddress, reached[i].Address); address != m.Address {

@@ -4,16 +4,16 @@ import (
 	"fmt"
 	"testing"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
 	"weir/ops/internal/app"
 	"weir/testenv/golden"
 )
 
 func TestInit_MatchesManualsExamples(t *testing.T) {
 	local, _ := Builtin(app.LocalStack)
-	forum := Draft{Article: true, SSH: stack.SSH{User: "fams", PrivateKeyFile: "~/.ssh/id_ed25519", KnownHosts: "~/.ssh/known_hosts"}}
+	forum := Draft{Article: true, SSH: config.SSH{User: "fams", PrivateKeyFile: "~/.ssh/id_ed25519", KnownHosts: "~/.ssh/known_hosts"}}
 	for n := 1; n <= 3; n++ {
-		forum.Machines = append(forum.Machines, stack.Machine{Name: fmt.Sprint("forum-", n), Address: fmt.Sprint("192.168.1.", n)})
+		forum.Machines = append(forum.Machines, config.Machine{Name: fmt.Sprint("forum-", n), Address: fmt.Sprint("192.168.1.", n)})
 	}
 	for name, d := range map[string]Draft{app.LocalStack: local, "forum": forum} {
 		text, err := d.withSafeguards(name).YAML(name)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/renameio/v2"
 
-	"weir/infra/stack"
+	"weir/infra/stack/schema"
 	"weir/ops/internal/app"
 	"weir/ops/internal/drive"
 )
@@ -30,10 +30,11 @@ func IncludedSchemaComment(p drive.Project, name string) string {
 // writeSchema creates or updates the project's copy of the schema.
 func writeSchema(a *app.App, p drive.Project) error {
 	file := filepath.Join(p.Root, SchemaFile)
-	if text, err := os.ReadFile(file); err == nil && string(text) == stack.JSONSchema() {
+	if text, err := os.ReadFile(file); err == nil && string(text) == schema.JSON {
 		return nil
 	}
-	if err := renameio.WriteFile(file, []byte(stack.JSONSchema()), 0o644, renameio.IgnoreUmask(), renameio.WithTempDir(p.Root)); err != nil {
+	options := []renameio.Option{renameio.IgnoreUmask(), renameio.WithTempDir(p.Root)}
+	if err := renameio.WriteFile(file, []byte(schema.JSON), 0o644, options...); err != nil {
 		return err
 	}
 	a.Console.Note("wrote " + app.Relative(file) + ", with which editors complete and check the stack file")

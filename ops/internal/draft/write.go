@@ -11,7 +11,7 @@ import (
 
 	"github.com/google/renameio/v2"
 
-	"weir/infra/stack"
+	"weir/infra/stack/stackfile"
 	"weir/ops/internal/app"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/drive/newfile"
@@ -27,14 +27,14 @@ func exists(path string) bool {
 // WithoutCluster returns the lines of a stack file other than weir:cluster, such as secrets, and reports whether the
 // file declares a cluster.
 func WithoutCluster(file string) (lines []byte, declared bool, err error) {
-	text, err := stack.ReadFile(file)
+	text, err := stackfile.Read(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, false, nil
 	}
 	if err != nil {
 		return nil, false, err
 	}
-	if lines, declared, err = stack.Besides(text); err != nil {
+	if lines, declared, err = stackfile.WithoutCluster(text); err != nil {
 		return nil, false, exit.Usage(hint.Wrap(fmt.Errorf("cannot parse %s: %w", file, err),
 			"fix the file, or remove it after checking that it contains no secrets you need"))
 	}
@@ -100,7 +100,7 @@ func Write(a *app.App, p drive.Project, name string, d Draft, force bool) error 
 		return err
 	}
 	first, rest, _ := strings.Cut(string(text), "\n") // the first line contains the next command to run
-	text = stack.ClusterLast(append([]byte(a.ExpandCommands(first)+"\n"+schemaComment+rest), others...))
+	text = stackfile.ClusterLast(append([]byte(a.ExpandCommands(first)+"\n"+schemaComment+rest), others...))
 	config, err := app.ParseConfig(p, name, text)
 	if err != nil {
 		return exit.Usage(fmt.Errorf("invalid stack configuration: %w", err))
@@ -111,7 +111,7 @@ func Write(a *app.App, p drive.Project, name string, d Draft, force bool) error 
 			return err
 		}
 		if salt != "" {
-			text = stack.WithSalt(text, salt)
+			text = stackfile.WithSalt(text, salt)
 		}
 	}
 	if force || !declared && exists(file) {

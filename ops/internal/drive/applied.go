@@ -12,7 +12,10 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/common/resource/config"
 	"github.com/pulumi/pulumi/sdk/v3/go/common/workspace"
 
-	"weir/infra/stack"
+	stackapplied "weir/infra/stack/applied"
+	stackconfig "weir/infra/stack/config"
+	"weir/infra/stack/parse"
+	"weir/infra/stack/stackfile"
 	"weir/ops/internal/drive/revert"
 	"weir/ops/internal/drive/statestore"
 	"weir/provision/message/hint"
@@ -23,10 +26,10 @@ var ErrNotRecorded = errors.New("the applied configuration is unknown")
 
 // Applied returns the configuration of the last successful update. For a stack that an earlier version of weir updated, it
 // comes from the history.
-func (s *Stack) Applied(ctx context.Context) (r stack.Record, err error) {
+func (s *Stack) Applied(ctx context.Context) (r stackapplied.Record, err error) {
 	var outputs map[string]json.RawMessage
 	switch component := s.Component(); {
-	case component != nil && component.Outputs[stack.AppliedOutput] == nil:
+	case component != nil && component.Outputs[stackapplied.Output] == nil:
 		return r, fmt.Errorf("%w, because an earlier version of weir has updated cluster %s", ErrNotRecorded, component.Name())
 	case component != nil:
 		outputs, err = s.outputsOf(ctx, component)
@@ -36,25 +39,25 @@ func (s *Stack) Applied(ctx context.Context) (r stack.Record, err error) {
 		outputs, err = s.outputs(ctx)
 	}
 	if err == nil {
-		err = decode(stack.AppliedOutput, outputs[stack.AppliedOutput], &r)
+		err = decode(stackapplied.Output, outputs[stackapplied.Output], &r)
 	}
-	if err == nil && r.Version > stack.RecordVersion {
+	if err == nil && r.Version > stackapplied.Version {
 		err = hint.Wrap(fmt.Errorf("a later version of weir has updated stack %s", s.Name), "upgrade weir on this host")
 	}
 	return r, err
 }
 
 // HasRecord reports whether the state has the applied configuration.
-func (s *Stack) HasRecord() bool { return s.State().Output(stack.AppliedOutput) != nil }
+func (s *Stack) HasRecord() bool { return s.State().Output(stackapplied.Output) != nil }
 
-func (s *Stack) appliedInHistory(ctx context.Context) (stack.Record, error) {
+func (s *Stack) appliedInHistory(ctx context.Context) (stackapplied.Record, error) {
 	updates, err := s.history(ctx, maxAppliedHistory)
 	if err != nil {
-		return stack.Record{}, err
+		return stackapplied.Record{}, err
 	}
 	i := slices.IndexFunc(updates, statestore.Change.Succeeded)
 	if i < 0 {
-		return stack.Record{}, fmt.Errorf("%w, because the history of stack %s has no successful update", ErrNotRecorded, s.Name)
+		return stackapplied.Record{}, fmt.Errorf("%w, because the history of stack %s has no successful update", ErrNotRecorded, s.Name)
 	}
 	return s.recordOf(ctx, updates[i])
 }
@@ -64,7 +67,7 @@ const maxAppliedHistory = 10_000
 
 // recordOf converts an entry of the history. The secrets that a cloud backend omits come from the stack file; the provider
 // notices if they have changed.
-func (s *Stack) recordOf(ctx context.Context, update statestore.Change) (r stack.Record, err error) {
+func (s *Stack) recordOf(ctx context.Context, update statestore.Change) (r stackapplied.Record, err error) {
 	commit := update.Environment.Head
 	if update.Environment.Dirty == "true" {
 		commit = ""
@@ -96,16 +99,16 @@ func (s *Stack) load() (*workspace.ProjectStack, error) {
 }
 
 // Declared returns the record that an update with the stack file would store. c is the parsed file.
-func (s *Stack) Declared(ctx context.Context, c stack.Config) (stack.Record, error) {
+func (s *Stack) Declared(ctx context.Context, c stackconfig.Config) (stackapplied.Record, error) {
 	file, err := s.load()
 	var secrets map[string]string
 	if err == nil && file.Config.HasSecureValue() {
 		secrets, err = s.Secrets(ctx)
 	}
 	if err != nil {
-		return stack.Record{}, err
+		return stackapplied.Record{}, err
 	}
-	return c.Record(func(key string) (string, bool) {
+	return parse.Record(c, func(key string) (string, bool) {
 		if value, encrypted := secrets[key]; encrypted {
 			return value, true
 		}
@@ -116,9 +119,10 @@ func (s *Stack) Declared(ctx context.Context, c stack.Config) (stack.Record, err
 
 // UnappliedEdits returns the sorted keys, such as topics[orders].partitions, in which the stack file and its included files
 // differ from the last successful update. c is the parsed stack file. The error can wrap ErrNotRecorded.
-func (s *Stack) UnappliedEdits(ctx context.Context, c stack.Config) ([]string, error) {
+func (s *Stack) UnappliedEdits(ctx context.Context, c stackconfig.Config) ([]string, error) {
 	declared, err := s.Declared(ctx, c)
-	if err != nil || len(declared.Secrets) == 0 && string(s.State().Output(stack.AppliedDigestOutput)) == `"`+declared.Digest()+`"` {
+	digest := string(s.State().Output(stackapplied.DigestOutput))
+	if err != nil || (len(declared.Secrets) == 0 && digest == `"`+declared.Digest()+`"`) {
 		return nil, err
 	}
 	applied, err := s.Applied(ctx)
@@ -142,7 +146,7 @@ func (s *Stack) UnappliedEdits(ctx context.Context, c stack.Config) ([]string, e
 const clusterKey = namespace + ":cluster"
 
 // withCiphertexts gives a record all other keys of the stack file as they are written, which is how the history has them.
-func (s *Stack) withCiphertexts(r *stack.Record) error {
+func (s *Stack) withCiphertexts(r *stackapplied.Record) error {
 	file, err := s.load()
 	if err != nil {
 		return err
@@ -172,7 +176,7 @@ func (s *Stack) LastFile(ctx context.Context) (file []byte, applied bool, err er
 		last = updates[max(0, slices.IndexFunc(updates, statestore.Change.Succeeded))]
 		_ = json.Unmarshal(last.Config, &config) // the record does not depend on it, and FileOf rejects an empty configuration
 	}
-	r := stack.Record{Config: config}
+	r := stackapplied.Record{Config: config}
 	if s.HasRecord() {
 		if err = s.PrepareKeys(); err == nil {
 			r, err = s.Applied(ctx)
@@ -192,12 +196,12 @@ func (s *Stack) LastFile(ctx context.Context) (file []byte, applied bool, err er
 }
 
 // FileOf returns a stack file with a record's configuration. Its secrets are encrypted with the key of the state.
-func (s *Stack) FileOf(ctx context.Context, r stack.Record) ([]byte, error) {
+func (s *Stack) FileOf(ctx context.Context, r stackapplied.Record) ([]byte, error) {
 	r.Config = maps.Clone(r.Config)
 	for key := range r.Secrets {
 		delete(r.Config, namespace+":"+key)
 	}
-	text, err := stack.FileOf(r.ConfigJSON(), s.stateSalt())
+	text, err := stackfile.FileOf(r.ConfigJSON(), s.stateSalt())
 	if err != nil {
 		return nil, err
 	}
@@ -209,7 +213,7 @@ func (s *Stack) FileOf(ctx context.Context, r stack.Record) ([]byte, error) {
 		if err != nil {
 			return nil, fmt.Errorf("encrypt secret %s: %s", key, cause(err.Error()))
 		}
-		text = stack.WithSecret(text, saved, key)
+		text = stackfile.WithSecret(text, saved, key)
 	}
-	return stack.ClusterLast(text), nil
+	return stackfile.ClusterLast(text), nil
 }

@@ -11,7 +11,9 @@ import (
 
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 
-	"weir/infra/stack"
+	"weir/infra/stack/applied"
+	"weir/infra/stack/config"
+	"weir/infra/stack/parse"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/drive/state"
 )
@@ -24,10 +26,10 @@ const appliedFile = `config:
     include: [shop.yaml]
 `
 
-func parsed(t *testing.T, s *drive.Stack) stack.Config {
+func parsed(t *testing.T, s *drive.Stack) config.Config {
 	t.Helper()
 	text, _ := os.ReadFile(s.Project.StackFile(s.Name))
-	c, err := stack.ParseFile(stack.Source{Stack: s.Name, Root: s.Project.Root}, text)
+	c, err := parse.File(config.Source{Stack: s.Name, Root: s.Project.Root}, text)
 	if err != nil {
 		t.Fatalf("%v\n%s", err, text)
 	}
@@ -40,10 +42,10 @@ func appliedStack(t *testing.T, recorded bool) *drive.Stack {
 	p := newProject(t)
 	write(t, p.StackFile("demo"), sharedSaltLine(t)+appliedFile)
 	write(t, filepath.Join(p.Root, "shop.yaml"), "topics: [{name: orders, config: {retention.ms: 9223372036854775807}}]\n")
-	var record stack.Record
+	var record applied.Record
 	s, _ := newStack(t, p, func(ctx *pulumi.Context) error {
 		if text, _ := json.Marshal(record); recorded {
-			ctx.Export(stack.AppliedOutput, pulumi.ToSecret(pulumi.String(text)))
+			ctx.Export(applied.Output, pulumi.ToSecret(pulumi.String(text)))
 		}
 		return declare(ctx)
 	})
@@ -131,8 +133,8 @@ func TestPartlyApplied_TellsRepairsFromEdits(t *testing.T) {
 }
 
 func TestRecord_WithLoginTakesNoOtherEdit(t *testing.T) {
-	record := func(cluster string, secrets map[string]string) stack.Record {
-		return stack.Record{Config: map[string]json.RawMessage{"weir:cluster": json.RawMessage(cluster)}, Secrets: secrets}
+	record := func(cluster string, secrets map[string]string) applied.Record {
+		return applied.Record{Config: map[string]json.RawMessage{"weir:cluster": json.RawMessage(cluster)}, Secrets: secrets}
 	}
 	got := record(`{"kafka":{},"machines":[{"name":"a","address":"1","hostKey":"old"},{"name":"b","address":"2","hostKey":"old"}],"ssh":{"user":"alice"}}`,
 		map[string]string{"sshPassword": "alice", "password.shop": "applied"}).

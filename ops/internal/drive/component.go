@@ -8,7 +8,10 @@ import (
 
 	"github.com/pulumi/pulumi/sdk/v3/go/common/resource/sig"
 
-	"weir/infra/stack"
+	"weir/infra/stack/applied"
+	"weir/infra/stack/clusterresource"
+	"weir/infra/stack/config"
+	"weir/infra/stack/stackfile"
 	"weir/ops/internal/drive/state"
 	"weir/provision/inventory"
 	"weir/provision/message/hint"
@@ -47,7 +50,7 @@ func (p Project) CheckDeclaresCluster(name string, file []byte) error {
 	if !p.HasOwnProgram() {
 		return nil
 	}
-	if _, declared, err := stack.Besides(file); declared || err != nil { // the parser reports err
+	if _, declared, err := stackfile.WithoutCluster(file); declared || err != nil { // the parser reports err
 		return nil
 	}
 	return hint.Wrap(fmt.Errorf("stack %s has no deployed cluster", name),
@@ -66,24 +69,24 @@ func (s *Stack) Component() *state.Resource {
 	return component
 }
 
-// ComponentConfig returns the last applied config of the selected Cluster resource. See [stack.ParseApplied].
-func (s *Stack) ComponentConfig(ctx context.Context, src stack.Source) (stack.Config, error) {
+// ComponentConfig returns the last applied config of the selected Cluster resource.
+func (s *Stack) ComponentConfig(ctx context.Context, src config.Source) (config.Config, error) {
 	component, err := s.State().Component(s.Project.Cluster)
 	if err != nil {
-		return stack.Config{}, err
+		return config.Config{}, err
 	}
 	if component == nil {
-		return stack.Config{}, fmt.Errorf("stack %s has no Cluster resource", s.Name)
+		return config.Config{}, fmt.Errorf("stack %s has no Cluster resource", s.Name)
 	}
-	if component.Outputs[stack.AppliedOutput] == nil {
-		return stack.Config{}, hint.Wrap(fmt.Errorf("no update has recorded the inputs of cluster %s", component.Name()),
+	if component.Outputs[applied.Output] == nil {
+		return config.Config{}, hint.Wrap(fmt.Errorf("no update has recorded the inputs of cluster %s", component.Name()),
 			"run pulumi up, which also runs the preflight checks")
 	}
 	applied, err := s.Applied(ctx)
 	if err != nil {
-		return stack.Config{}, err
+		return config.Config{}, err
 	}
-	config, err := stack.ParseApplied(src, applied, component.Name(), s.Store.StateFile())
+	config, err := clusterresource.AppliedConfig(applied, component.Name(), s.Store.StateFile(), src)
 	if err != nil {
 		return config, fmt.Errorf("the applied inputs of cluster %s are not valid on this host: %w", component.Name(), err)
 	}

@@ -10,6 +10,9 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/common/util/executable"
 
 	"weir/infra/stack"
+	"weir/infra/stack/applied"
+	"weir/infra/stack/component/users"
+	"weir/infra/stack/program"
 	"weir/ops/internal/drive/state"
 	"weir/ops/internal/drive/statestore"
 	"weir/provision/message/phrase"
@@ -65,9 +68,9 @@ func (s *Stack) CheckCustomProgram() error {
 // ourOutputs returns the names that weir uses among the outputs of the stack resource.
 func ourOutputs(r state.Resource) []string {
 	var listed string
-	_ = json.Unmarshal(r.Outputs[stack.ListOutput], &listed) // absent from older states
-	return append(strings.Split(listed, ","), stack.Output, stack.HiddenOutput, stack.UsersOutput,
-		stack.AppliedOutput, stack.AppliedDigestOutput, stack.ListOutput, state.RepairOutput)
+	_ = json.Unmarshal(r.Outputs[program.ListOutput], &listed) // absent from older states
+	return append(strings.Split(listed, ","), program.Output, program.HiddenOutput, users.Output,
+		applied.Output, applied.DigestOutput, program.ListOutput, state.RepairOutput)
 }
 
 // ours reports whether weir's program declared the resource. Go programs record a stack trace for each

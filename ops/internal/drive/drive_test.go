@@ -20,7 +20,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/auto/events"
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 
-	"weir/infra/stack"
+	"weir/infra/stack/program"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/drive/event"
 	"weir/ops/internal/drive/statestore"
@@ -178,7 +178,7 @@ func TestCluster_ReadsHiddenOutput(t *testing.T) {
 	inventory := pulumi.String(`{"name":"demo"}`)
 	for kind, value := range map[string]pulumi.Input{"plain": inventory, "secret": pulumi.ToSecret(inventory)} {
 		s, _ := newStack(t, newProject(t), func(ctx *pulumi.Context) error {
-			ctx.Export(stack.HiddenOutput, value)
+			ctx.Export(program.HiddenOutput, value)
 			return nil
 		})
 		if _, err := s.Up(t.Context(), nil); err != nil {

@@ -7,7 +7,8 @@ import (
 
 	"github.com/pulumi/pulumi/sdk/v3/go/common/apitype"
 
-	"weir/infra/stack"
+	"weir/infra/stack/include"
+	"weir/infra/stack/stackfile"
 )
 
 // configFile returns the stack file that an operation runs with, and a function that cleans up. If the stack includes
@@ -15,8 +16,8 @@ import (
 // where the check for outdated checkouts needs them.
 func (s *Stack) configFile(op operation) (file string, remove func(), err error) {
 	file = s.Project.StackFile(s.Name)
-	text, _ := stack.ReadFile(file) // the engine reports an unreadable file
-	flat, included, err := stack.Flatten(text, stack.FilesIn(s.Project.Root))
+	text, _ := stackfile.Read(file) // the engine reports an unreadable file
+	flat, included, err := include.Flatten(text, include.Dir(s.Project.Root))
 	if err != nil && op.kind == apitype.UpdateUpdate { // the other operations do not run the program
 		return "", nil, fmt.Errorf("%s: %w", filepath.Base(file), err)
 	}

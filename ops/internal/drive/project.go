@@ -22,7 +22,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"weir/infra/stack"
+	"weir/infra/stack/stackfile"
 	"weir/ops/internal/drive/newfile"
 	"weir/ops/internal/drive/state"
 	"weir/ops/internal/drive/statestore"
@@ -124,7 +124,7 @@ func (p Project) StackFile(stack string) string {
 }
 
 // ReadStackFile returns the content of [Project.StackFile]. The error is a *problem.Error if the file is too large.
-func (p Project) ReadStackFile(name string) ([]byte, error) { return stack.ReadFile(p.StackFile(name)) }
+func (p Project) ReadStackFile(name string) ([]byte, error) { return stackfile.Read(p.StackFile(name)) }
 
 // Declared reports whether a stack has a file. If it does not, the name may be misspelled, and others is a
 // message suffix such as "; perhaps a is meant" or "; the stacks here are a, b". It is empty if there are no

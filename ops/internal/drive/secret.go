@@ -18,7 +18,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/common/workspace"
 	"go.yaml.in/yaml/v3"
 
-	"weir/infra/stack"
+	"weir/infra/stack/stackfile"
 	"weir/ops/internal/drive/engine"
 	"weir/ops/internal/drive/newfile"
 	"weir/ops/internal/drive/state"
@@ -45,7 +45,7 @@ func (s *Stack) SetSecret(ctx context.Context, key, value string) error {
 	if err != nil {
 		return fmt.Errorf("set secret %s in stack %s: %s", key, s.Name, cause(err.Error()))
 	}
-	return s.edit(func(text []byte) []byte { return stack.WithSecret(text, saved, key) })
+	return s.edit(func(text []byte) []byte { return stackfile.WithSecret(text, saved, key) })
 }
 
 // copyWithSecret returns a stack file as Pulumi would save it after setting the secret. Pulumi works on a
@@ -205,7 +205,7 @@ func (s *Stack) ResetSecrets(ctx context.Context) (names, kept []string, err err
 	if err != nil {
 		return nil, nil, err
 	}
-	without, names, left := stack.WithoutSecrets(text)
+	without, names, left := stackfile.WithoutSecrets(text)
 	if len(left) > 0 {
 		return nil, nil, hint.Wrap(fmt.Errorf("cannot remove these secrets from %s automatically: %s", file, strings.Join(left, ", ")),
 			"delete them and the encryptionsalt line manually")
@@ -277,7 +277,7 @@ func (s *Stack) ensureSalt(ctx context.Context, readOnly bool) (string, error) {
 	if err != nil || salt == "" || readOnly || errors.Is(err, fs.ErrNotExist) {
 		return salt, err
 	}
-	return salt, s.edit(func(text []byte) []byte { return stack.WithSalt(text, salt) })
+	return salt, s.edit(func(text []byte) []byte { return stackfile.WithSalt(text, salt) })
 }
 
 // encryptionSettings describes how a stack file's secrets are encrypted.

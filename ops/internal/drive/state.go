@@ -16,7 +16,11 @@ import (
 
 	"github.com/google/renameio/v2"
 
-	"weir/infra/stack"
+	"weir/infra/stack/component/machines"
+	"weir/infra/stack/component/users"
+	"weir/infra/stack/config"
+	"weir/infra/stack/program"
+	"weir/infra/stack/stackfile"
 	"weir/ops/internal/drive/state"
 	"weir/provision/inventory"
 	"weir/provision/remote"
@@ -73,12 +77,13 @@ func defaultLogin(h remote.Host) remote.Host {
 	}
 	var own remote.Host
 	home, _ := os.UserHomeDir() // without a home directory, no default keys are found
-	for _, name := range slices.Backward(stack.UsualKeys) {
-		if key := filepath.Join(home, ".ssh", name); stack.Readable(key) {
+	for _, name := range slices.Backward(machines.UsualKeys) {
+		if key := filepath.Join(home, ".ssh", name); config.Readable(key) {
 			own.User, own.PrivateKeyFile = h.User, key
 		}
 	}
-	if known := filepath.Join(home, ".ssh", "known_hosts"); h.KnownHosts != "" && !stack.Readable(h.KnownHosts) && stack.Readable(known) {
+	known := filepath.Join(home, ".ssh", "known_hosts")
+	if h.KnownHosts != "" && !config.Readable(h.KnownHosts) && config.Readable(known) {
 		own.KnownHosts = known
 	}
 	return h.WithLogin(own)
@@ -103,8 +108,8 @@ func (s *Stack) noStackError() error {
 func (s *Stack) described(ctx context.Context, saved state.State) (c inventory.Cluster, err error) {
 	// If the output is not secret, read it directly from the state. Decrypting it would take half a second.
 	name := clusterOutput
-	if saved.Output(stack.HiddenOutput) != nil {
-		name = stack.HiddenOutput
+	if saved.Output(program.HiddenOutput) != nil {
+		name = program.HiddenOutput
 	}
 	var plain string // a secret is stored as an object, not a string
 	if value := saved.Output(name); json.Unmarshal(value, &plain) == nil {
@@ -142,7 +147,7 @@ func (s *Stack) outputs(ctx context.Context) (outputs map[string]json.RawMessage
 
 // Logins returns the credentials of the selected cluster's Kafka users, keyed by username. The result contains plaintext
 // passwords.
-func (s *Stack) Logins(ctx context.Context) (logins map[string]stack.Login, err error) {
+func (s *Stack) Logins(ctx context.Context) (logins map[string]users.Login, err error) {
 	if !s.Exists() {
 		return nil, s.noStackError()
 	}
@@ -156,10 +161,10 @@ func (s *Stack) Logins(ctx context.Context) (logins map[string]stack.Login, err 
 	} else {
 		outputs, err = s.outputs(ctx)
 	}
-	if err != nil || outputs[stack.UsersOutput] == nil {
+	if err != nil || outputs[users.Output] == nil {
 		return nil, err
 	}
-	return logins, decode(stack.UsersOutput, outputs[stack.UsersOutput], &logins)
+	return logins, decode(users.Output, outputs[users.Output], &logins)
 }
 
 // Hosts returns the machines that an update has started to set up, whether or not it finished.
@@ -313,7 +318,7 @@ func (p Project) Resources(stack string) (int, error) {
 // tidyFile moves the lines that Pulumi appended above weir:cluster, so that users can append to the cluster
 // section.
 func (s *Stack) tidyFile() {
-	if err := s.edit(stack.ClusterLast); err != nil {
+	if err := s.edit(stackfile.ClusterLast); err != nil {
 		s.notify("cannot move the lines that Pulumi appended to the stack file above weir:cluster: " + err.Error())
 	}
 }

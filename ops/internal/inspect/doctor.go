@@ -12,7 +12,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/infra/stack"
+	"weir/infra/stack/catalog"
+	"weir/infra/stack/config"
+	"weir/infra/stack/containers"
 	"weir/ops/internal/app"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
@@ -159,7 +161,7 @@ func (a commands) preflightSubjects(ctx context.Context) (subjects []preflight.S
 	if err != nil {
 		return nil, nil, errors.New("the stack file is invalid, or does not declare the machines")
 	}
-	subjects, err = config.Subjects(p.Root)
+	subjects, err = catalog.Subjects(config, p.Root)
 	return subjects, config.OS.SkipChecks, err
 }
 
@@ -199,7 +201,7 @@ func (a commands) loadCluster(ctx context.Context, r *doctor.Report) (c inventor
 		r.Check("stack", "secrets", sealed, "", sealed.Fix())
 	}
 	explain = a.containers(ctx, r, config)
-	c = config.Inventory(p.Root)
+	c = catalog.Inventory(config, p.Root)
 	up, known := a.stateOf(ctx, r, s)
 	for _, m := range a.ReturnedMachines(ctx, p.State(a.Stack).Lost()) {
 		r.Check("machines", "left", errors.New(m), "", "run `ops repair`")
@@ -242,7 +244,9 @@ func (a commands) programs(r *doctor.Report, p drive.Project) *drive.Stack {
 
 // containers checks the container engine if the stack has containers. It returns a function that explains why a
 // machine is unreachable.
-func (a commands) containers(ctx context.Context, r *doctor.Report, config stack.Config) func(context.Context, string) string {
+func (a commands) containers(
+	ctx context.Context, r *doctor.Report, config config.Config,
+) func(context.Context, string) string {
 	made := map[string]bool{}
 	first := ""
 	for _, m := range config.Machines {
@@ -253,16 +257,16 @@ func (a commands) containers(ctx context.Context, r *doctor.Report, config stack
 	if first == "" {
 		return nil
 	}
-	_, err := stack.ContainerState(ctx, config.Name, first)
+	_, err := containers.State(ctx, config.Name, first)
 	if !r.Check("computer", "docker", err, "container engine is running", "start or install Docker; in a source checkout, run: make setup") {
 		return nil
 	}
-	if foreign := (*stack.ForeignError)(nil); errors.As(a.CheckOwner(ctx, config.Name), &foreign) {
+	if foreign := (*containers.ForeignError)(nil); errors.As(a.CheckOwner(ctx, config.Name), &foreign) {
 		r.Check("stack", "containers", fmt.Errorf("%s %s %s", foreign.Kind, foreign.Name, foreign.Reason), "", foreign.Fix)
 		return nil
 	}
 	return func(ctx context.Context, machine string) string {
-		state, err := stack.ContainerState(ctx, config.Name, machine)
+		state, err := containers.State(ctx, config.Name, machine)
 		switch {
 		case err != nil || !made[machine] || state == "running":
 			return ""

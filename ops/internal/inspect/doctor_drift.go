@@ -38,7 +38,8 @@ func (a commands) changedFiles(ctx context.Context) (all []doctor.ChangedFile, e
 func describeChange(d drift.Difference) string {
 	var added, removed []string
 	for line := range strings.Lines(d.Diff) {
-		switch text := strings.TrimSpace(line[1:]); line[0] {
+		text := strings.TrimSpace(line[1:])
+		switch line[0] {
 		case '+':
 			added = append(added, text)
 		case '-':

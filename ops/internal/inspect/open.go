@@ -16,7 +16,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
 	"weir/ops/internal/components"
 	"weir/ops/internal/components/descriptor"
 	"weir/ops/internal/exit"
@@ -60,7 +60,7 @@ local port over SSH until you press Ctrl-C.` + help,
 			if len(args) > 0 {
 				return a.openComponent(c.Context(), s, withUI[slices.Index(names, args[0])], job, port, !noBrowser)
 			}
-			calculator, err := top.Find(s.Cluster, stack.Popularity, job)
+			calculator, err := top.Find(s.Cluster, config.Popularity, job)
 			if err == nil {
 				return a.openCalculator(c.Context(), s, calculator, port, !noBrowser)
 			}
@@ -92,7 +92,7 @@ func (a commands) openCalculator(ctx context.Context, s *opsconn.Session, job in
 	if page == nil || a.Via != "" || s.Cluster.Published() || !top.Reachable(ctx, &net.Dialer{}, page.Address) {
 		return a.forwardPage(ctx, calculator, port, browser)
 	}
-	if page.Access == stack.Public {
+	if page.Access == config.Public {
 		a.browse("http://"+page.Address+"/", browser)
 		return nil
 	}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
 	"weir/jobs/popularity/web"
 	"weir/ops/internal/app"
 	"weir/ops/internal/exit"
@@ -94,7 +94,7 @@ func (a commands) withCalculator(ctx context.Context, name string, do func(conte
 		return err
 	}
 	defer s.Close()
-	job, err := top.Find(s.Cluster, stack.Popularity, name)
+	job, err := top.Find(s.Cluster, config.Popularity, name)
 	if err != nil {
 		return exit.Usage(err)
 	}

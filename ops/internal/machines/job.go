@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
 	"weir/jobs/popularity/request"
 	"weir/ops/internal/app"
 	"weir/ops/internal/exit"
@@ -39,7 +39,7 @@ var jobVerbs = []jobVerb{
 	{"start", "Start a job", "started", []machine.Action{machine.Enable, machine.Start}, "", rebuildFlags{}},
 	{"stop", "Stop a job until it is started again or the stack is next applied", "stopped", []machine.Action{machine.Stop}, "", rebuildFlags{}},
 	{"restart", "Restart a job", "restarted", []machine.Action{machine.Restart}, "", rebuildFlags{}},
-	{rebuild, "Rebuild a calculator job's totals from the records retained in its topic", "rebuilding", []machine.Action{machine.Enable, machine.Restart}, stack.Popularity, rebuildFlags{}},
+	{rebuild, "Rebuild a calculator job's totals from the records retained in its topic", "rebuilding", []machine.Action{machine.Enable, machine.Restart}, config.Popularity, rebuildFlags{}},
 }
 
 func (a commands) jobCommand() *cobra.Command {

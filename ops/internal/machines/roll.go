@@ -15,7 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/infra/stack"
+	"weir/infra/stack/containers"
 	"weir/ops/internal/app"
 	"weir/ops/internal/components"
 	"weir/ops/internal/exit"
@@ -339,7 +339,7 @@ func (a commands) runRoll(
 		log.Write(runlog.Entry{Roll: &r})
 		begun = append(begun, record.Roll{Roll: r, Run: log.ID()})
 	}
-	f.StartContainer = stack.StartStopped
+	f.StartContainer = containers.StartStopped
 	err := rollcmd.Run(ctx, machines, s, plan, f.Options, observers)
 	if err == nil && len(begun) > 0 {
 		rolls := a.Rolls(s)

@@ -21,7 +21,8 @@ import (
 	pulumirpc "github.com/pulumi/pulumi/sdk/v3/proto/go"
 
 	"weir/infra/provider"
-	"weir/infra/stack"
+	"weir/infra/stack/applied"
+	"weir/infra/stack/program"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/drive/engine"
 	"weir/ops/internal/drive/event"
@@ -194,7 +195,10 @@ func (o *operation) update(ctx context.Context, d declaration) (cluster inventor
 		cluster = withOutputs(d.inventory, o.resources[simulated[1]].outputs)
 		described, _ := json.Marshal(cluster)
 		record, _ := json.Marshal(d.record)
-		o.outputs = state.Object{stack.Output: string(described), stack.AppliedOutput: string(record), stack.AppliedDigestOutput: d.record.Digest(), stack.ListOutput: ""}
+		o.outputs = state.Object{
+			program.Output: string(described), applied.Output: string(record),
+			applied.DigestOutput: d.record.Digest(), program.ListOutput: "",
+		}
 	}
 	for _, urn := range slices.Backward(slices.Sorted(maps.Keys(o.resources))) { // ZooKeeper precedes its hosts
 		if !slices.Contains(declared, urn) {

@@ -16,6 +16,10 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"weir/infra/stack"
+	"weir/infra/stack/applied"
+	"weir/infra/stack/catalog"
+	"weir/infra/stack/config"
+	"weir/infra/stack/parse"
 	"weir/ops/internal/simulator/model"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
@@ -196,7 +200,7 @@ type declaration struct {
 	// inputs holds the inputs of the resources in simulated.
 	inputs    map[resource.URN]property.Map
 	inventory inventory.Cluster
-	record    stack.Record
+	record    applied.Record
 	err       error
 }
 
@@ -211,10 +215,10 @@ func (f stackFile) declare() declaration {
 	}
 	const root = "/project"
 	d, values := declaration{inputs: map[resource.URN]property.Map{}}, map[string]string{clusterKey: text}
-	config, err := stack.Parse(stack.Source{Stack: stackName, Root: root, Cluster: []byte(text)})
+	config, err := parse.Cluster(config.Source{Stack: stackName, Root: root, Cluster: []byte(text)})
 	if err == nil {
-		d.inventory = config.Inventory(root)
-		d.record, err = config.Record(func(key string) (string, bool) { return values["weir:"+key], false })
+		d.inventory = catalog.Inventory(config, root)
+		d.record, err = parse.Record(config, func(key string) (string, bool) { return values["weir:"+key], false })
 	}
 	if d.err = err; err == nil {
 		d.err = pulumi.RunErr(stack.ProgramIn(root), pulumi.WithMocks("weir", stackName, &d), func(info *pulumi.RunInfo) { info.Config = values })

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
 	"weir/ops/internal/app"
 	"weir/ops/internal/draft"
 	"weir/ops/internal/drive"
@@ -97,7 +97,7 @@ func parseAddresses(line string) (all []netip.Addr) {
 }
 
 // useLocalAddresses gives each machine its entry of local, unless that is empty, and keeps its previous address for SSH.
-func (a commands) useLocalAddresses(machines []stack.Machine, local []string) {
+func (a commands) useLocalAddresses(machines []config.Machine, local []string) {
 	count := map[string]int{}
 	for i, m := range machines {
 		count[m.Address]++

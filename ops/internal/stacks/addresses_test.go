@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
 	"weir/ops/internal/app/apptest"
 	"weir/ops/internal/draft"
 	"weir/ops/internal/drive"
@@ -34,7 +34,7 @@ func TestAddressBehindNAT(t *testing.T) {
 
 func TestUseLocalAddresses_SkipsDuplicates(t *testing.T) {
 	a, shown := apptest.WithInput("")
-	m := []stack.Machine{{Address: "203.0.113.1"}, {Address: "203.0.113.2"}, {Address: "203.0.113.3"}}
+	m := []config.Machine{{Address: "203.0.113.1"}, {Address: "203.0.113.2"}, {Address: "203.0.113.3"}}
 	commands{a}.useLocalAddresses(m, []string{"10.0.2.15", "10.0.2.15", "10.0.0.3"})
 	if m[0].SSHAddress+m[1].SSHAddress != "" || m[2].Address != "10.0.0.3" || m[2].SSHAddress != "203.0.113.3" || !strings.Contains(shown.String(), "also has") {
 		t.Errorf("got %+v and %q, want only the last machine changed, and a warning", m, shown)
@@ -47,8 +47,8 @@ func TestInspectMachines_ConnectsOnlyIfHostKeyIsKnown(t *testing.T) {
 		a, _ := apptest.WithInput("")
 		a.Stack = "lab"
 		d := draft.Draft{
-			SSH:      stack.SSH{User: "root", PrivateKeyFile: keyFile(t, s), KnownHosts: "/dev/null"},
-			Machines: []stack.Machine{{Name: "a", Address: "127.0.0.1", Port: s.Host().Port}},
+			SSH:      config.SSH{User: "root", PrivateKeyFile: keyFile(t, s), KnownHosts: "/dev/null"},
+			Machines: []config.Machine{{Name: "a", Address: "127.0.0.1", Port: s.Host().Port}},
 		}
 		if known {
 			d.Machines[0].HostKey = strings.TrimSpace(s.Host().HostKey)

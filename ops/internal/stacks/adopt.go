@@ -15,7 +15,9 @@ import (
 	"github.com/cenkalti/backoff/v5"
 	"github.com/spf13/cobra"
 
-	"weir/infra/stack"
+	"weir/infra/stack/catalog"
+	"weir/infra/stack/component/users"
+	"weir/infra/stack/config"
 	"weir/ops/internal/app"
 	"weir/ops/internal/draft"
 	"weir/ops/internal/drive"
@@ -128,9 +130,9 @@ func (a commands) adopt(ctx context.Context, f adoptFlags) error {
 }
 
 // usersOf returns the cluster's users except for the super users, which the cluster needs in order to run.
-func usersOf(found adopt.Found) map[string]stack.User {
+func usersOf(found adopt.Found) map[string]config.User {
 	acc := found.Access
-	all := stack.Config{}.WithUsers(acc.Rules, acc.Passwords).WithQuotas(acc.Quotas).Users
+	all := users.WithQuotas(users.With(config.Config{}, acc.Rules, acc.Passwords), acc.Quotas).Users
 	for _, name := range found.SuperUsers() {
 		delete(all, name)
 	}
@@ -148,7 +150,7 @@ func (a commands) storeSecrets(ctx context.Context, p drive.Project, settings ma
 	}
 	for _, name := range slices.Sorted(maps.Keys(settings)) {
 		key := name
-		if !stack.IsComponentSecret(name) {
+		if !catalog.IsComponentSecret(name) {
 			key = "kafka." + name
 		}
 		if err := s.SetSecret(ctx, key, settings[name]); errors.As(err, new(*drive.ReferenceError)) {
@@ -198,39 +200,43 @@ func (a commands) discover(ctx context.Context, p drive.Project, d *draft.Draft)
 }
 
 // parser is app.ParseConfig or app.ParseUnpinned.
-type parser = func(drive.Project, string, []byte) (stack.Config, error)
+type parser = func(drive.Project, string, []byte) (config.Config, error)
 
 // connectionConfig returns a config that contains only the machines and SSH settings, with any secrets that are
 // already set.
-func (a commands) connectionConfig(ctx context.Context, p drive.Project, d draft.Draft, parse parser) (stack.Config, error) {
+func (a commands) connectionConfig(
+	ctx context.Context, p drive.Project, d draft.Draft, parse parser,
+) (config.Config, error) {
 	text, err := d.ReachYAML()
 	if err != nil {
-		return stack.Config{}, err
+		return config.Config{}, err
 	}
 	others, _, err := draft.WithoutCluster(p.StackFile(a.Stack))
 	if err != nil {
-		return stack.Config{}, err
+		return config.Config{}, err
 	}
 	return a.loadDraftConfig(ctx, p, append(text, others...), parse)
 }
 
 // loadDraftConfig parses and validates a stack file that has not been written yet. It resolves secrets and
 // prompts for key passphrases.
-func (a commands) loadDraftConfig(ctx context.Context, p drive.Project, text []byte, parse parser) (stack.Config, error) {
-	config, err := parse(p, a.Stack, text)
+func (a commands) loadDraftConfig(
+	ctx context.Context, p drive.Project, text []byte, parse parser,
+) (config.Config, error) {
+	cfg, err := parse(p, a.Stack, text)
 	if err != nil {
-		return config, exit.Usage(fmt.Errorf("invalid stack configuration: %w", err))
+		return cfg, exit.Usage(fmt.Errorf("invalid stack configuration: %w", err))
 	}
-	if config.Secrets != (stack.Secrets{}) {
+	if cfg.Secrets != (config.Secrets{}) {
 		s, err := a.Engine(p)
 		if err != nil {
-			return config, err
+			return cfg, err
 		}
-		if config, err = app.WithSecrets(ctx, s, config); err != nil {
-			return config, err
+		if cfg, err = app.WithSecrets(ctx, s, cfg); err != nil {
+			return cfg, err
 		}
 	}
-	return config, a.Unlock(config.Inventory(p.Root).Machines)
+	return cfg, a.Unlock(catalog.Inventory(cfg, p.Root).Machines)
 }
 
 // wantsSecret adds a hint on setting the sudo password if err shows that one is needed.
@@ -251,7 +257,7 @@ func refusal(problems problem.List) error {
 
 // readWhenStarted inspects all machines, first waiting for any server that is still starting to listen.
 func (a commands) readWhenStarted(
-	ctx context.Context, machines []stack.Machine, hosts map[string]remote.Host,
+	ctx context.Context, machines []config.Machine, hosts map[string]remote.Host,
 ) (found []adopt.Machine, err error) {
 	pool := a.Connections().Machines()
 	reported := false
@@ -295,9 +301,9 @@ func (a commands) confirmWithRetry(
 
 // readAll inspects all machines concurrently.
 func readAll(
-	ctx context.Context, pool remote.Machines, machines []stack.Machine, hosts map[string]remote.Host,
+	ctx context.Context, pool remote.Machines, machines []config.Machine, hosts map[string]remote.Host,
 ) ([]adopt.Machine, error) {
-	found, errs := parallel.Try(machines, func(m stack.Machine) (adopt.Machine, error) {
+	found, errs := parallel.Try(machines, func(m config.Machine) (adopt.Machine, error) {
 		return adopt.Read(ctx, pool.On(hosts[m.Name]), m.Address)
 	})
 	return found, errors.Join(errs...)

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
 	"weir/ops/internal/app"
 	"weir/ops/internal/draft"
 	"weir/ops/internal/drive"
@@ -60,9 +60,12 @@ func existingCluster() adopt.Found {
 
 func TestAdopt_WritesNonDefaultSettings(t *testing.T) {
 	d := draft.Draft{
-		Machines: []stack.Machine{{Name: "db-1", Address: "192.168.1.1", User: "fams"}, {Name: "db-2", Address: "192.168.1.2", SSHAddress: "10.8.0.2", User: "fams"}},
-		SSH:      stack.SSH{User: "root", PrivateKeyFile: "keys/id", KnownHosts: "keys/known_hosts"},
-		Adopted:  &draft.Adopted{Found: existingCluster(), Archive: "https://example.org/kafka, 3.tgz", SHA256: strings.Repeat("ab", 32)},
+		Machines: []config.Machine{
+			{Name: "db-1", Address: "192.168.1.1", User: "fams"},
+			{Name: "db-2", Address: "192.168.1.2", SSHAddress: "10.8.0.2", User: "fams"},
+		},
+		SSH:     config.SSH{User: "root", PrivateKeyFile: "keys/id", KnownHosts: "keys/known_hosts"},
+		Adopted: &draft.Adopted{Found: existingCluster(), Archive: "https://example.org/kafka, 3.tgz", SHA256: strings.Repeat("ab", 32)},
 	}
 	text, err := d.YAML("prod")
 	if err != nil {

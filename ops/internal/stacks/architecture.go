@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
 	"weir/ops/internal/draft"
 	"weir/ops/internal/opsconn"
 	"weir/provision/remote"
@@ -22,13 +22,13 @@ const detectTimeout = 15 * time.Second
 
 // detectArchitectures declares the architecture of each machine. It does not rely on the default, which depends on the
 // workstation. config describes how to connect to the draft's machines. The preflight checks report an unsupported architecture.
-func (a commands) detectArchitectures(ctx context.Context, d *draft.Draft, config stack.Config, root string) error {
+func (a commands) detectArchitectures(ctx context.Context, d *draft.Draft, config config.Config, root string) error {
 	return a.onKnownMachines(ctx, config, root, func(ctx context.Context, i int, r remote.Runner) error {
 		return detectArchitecture(ctx, r, &d.Machines[i])
 	})
 }
 
-func detectArchitecture(ctx context.Context, r remote.Runner, m *stack.Machine) error {
+func detectArchitecture(ctx context.Context, r remote.Runner, m *config.Machine) error {
 	out, err := r.Run(ctx, remote.Script{Step: "read the architecture", Text: architectureScript})
 	if found := strings.TrimSpace(string(out.Stdout)); found == "amd64" || found == "arm64" {
 		m.Architecture = found
@@ -38,7 +38,7 @@ func detectArchitecture(ctx context.Context, r remote.Runner, m *stack.Machine) 
 
 // onKnownMachines calls do concurrently for each of [knownMachines].
 func (a commands) onKnownMachines(
-	ctx context.Context, config stack.Config, root string, do func(context.Context, int, remote.Runner) error,
+	ctx context.Context, config config.Config, root string, do func(context.Context, int, remote.Runner) error,
 ) error {
 	ctx, cancel := timeout.Limit(ctx, detectTimeout)
 	defer cancel()
@@ -47,7 +47,7 @@ func (a commands) onKnownMachines(
 }
 
 // knownMachines returns the indexes of the machines whose host keys are known. The others may not exist yet.
-func knownMachines(config stack.Config, root string) (indexes []int) {
+func knownMachines(config config.Config, root string) (indexes []int) {
 	for i, m := range config.Machines {
 		if config.Host(root, m).KeyKnown() {
 			indexes = append(indexes, i)

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
 	"weir/ops/internal/access/issued"
 	"weir/ops/internal/app"
 	"weir/ops/internal/drive"
@@ -77,9 +77,9 @@ func (a commands) openForSigning(ctx context.Context) (*app.OpenedStack, error) 
 	if err != nil {
 		return nil, err
 	}
-	var tls stack.TLS
+	var tls config.TLS
 	tls.Authority, tls.Sign = s.Project.State(s.Name).ExternalCA()
-	return &app.OpenedStack{Stack: s, Config: stack.Config{Kafka: &stack.Kafka{TLS: &tls}}}, nil
+	return &app.OpenedStack{Stack: s, Config: config.Config{Kafka: &config.Kafka{TLS: &tls}}}, nil
 }
 
 // request returns the request that --csr names, or nil if ops is to generate a key in dir.
@@ -138,7 +138,7 @@ func (a commands) issue(ctx context.Context, s *opsconn.Session, c *client.Clien
 
 // signingCA returns the CA that signs the cluster's new certificates: the one in the stack file, or else the one that weir
 // generated. The key of the latter is read from the brokers' machines, so any operator can issue certificates.
-func signingCA(ctx context.Context, s *opsconn.Session, root string, config stack.Config) (certificate.Pair, error) {
+func signingCA(ctx context.Context, s *opsconn.Session, root string, config config.Config) (certificate.Pair, error) {
 	k := s.Cluster.Kafka
 	signer := certificate.Bundle(k.TLS.Authority).Signer()
 	if config.Kafka != nil && config.Kafka.TLS != nil && config.Kafka.TLS.Authority != "" {
@@ -161,7 +161,7 @@ func signingCA(ctx context.Context, s *opsconn.Session, root string, config stac
 }
 
 // externalCA loads the CA in kafka.tls.authority, which must be the one that the cluster uses.
-func externalCA(root string, tls stack.TLS, signer string) (certificate.Pair, error) {
+func externalCA(root string, tls config.TLS, signer string) (certificate.Pair, error) {
 	ca, _, err := certificate.LoadExternalCA(root, tls.Authority, tls.Sign)
 	switch {
 	case errors.Is(err, os.ErrNotExist):

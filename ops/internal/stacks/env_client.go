@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
 	"weir/ops/internal/app"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
@@ -190,7 +190,7 @@ func topicNotes(topic string, declared bool, err error) []string {
 
 // clientUser returns a user of the running cluster. A SCRAM user that the stack file already declares for mTLS counts as an
 // mTLS user, so that its clients can switch before ops up revokes the password.
-func clientUser(cluster inventory.Cluster, config stack.Config, name string) (inventory.User, error) {
+func clientUser(cluster inventory.Cluster, config config.Config, name string) (inventory.User, error) {
 	at := slices.IndexFunc(cluster.Users, func(u inventory.User) bool { return u.Name == name && u.Method() != "" })
 	declared, isDeclared := config.Users[name]
 	switch {

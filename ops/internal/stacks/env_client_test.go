@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
 	"weir/ops/internal/stacks/client"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
@@ -69,12 +69,13 @@ func TestClientUser_FollowsTheRunningCluster(t *testing.T) {
 		{"other changes need ops up", "till", "", "user till is declared for scram, but still authenticates with mtls"},
 		{"new user", "etl", access.OAuth, "has not been created yet"},
 	} {
-		u, err := clientUser(cluster, stack.Config{Users: map[string]stack.User{c.user: {Authentication: c.declared}}}, c.user)
+		declared := config.Config{Users: map[string]config.User{c.user: {Authentication: c.declared}}}
+		u, err := clientUser(cluster, declared, c.user)
 		if err == nil && u.Method() != c.want || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %q, %v; want %q", c.name, u.Method(), err, c.want)
 		}
 	}
-	if _, err := clientUser(cluster, stack.Config{}, "job-exporter"); err == nil {
+	if _, err := clientUser(cluster, config.Config{}, "job-exporter"); err == nil {
 		t.Error("the credentials of a job can be exported")
 	}
 }

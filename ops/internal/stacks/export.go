@@ -13,7 +13,10 @@ import (
 	"github.com/google/renameio/v2"
 	"github.com/spf13/cobra"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
+	"weir/infra/stack/export"
+	"weir/infra/stack/include"
+	"weir/infra/stack/stackfile"
 	"weir/ops/internal/app"
 	"weir/ops/internal/draft"
 	"weir/ops/internal/drive"
@@ -68,7 +71,7 @@ func (a commands) export(ctx context.Context, file string, prefixes []string) er
 	if err != nil {
 		return err
 	}
-	exported, err := config.Export(found, prefixes...)
+	exported, err := export.Undeclared(config, found, prefixes...)
 	if err != nil {
 		return err
 	}
@@ -96,12 +99,12 @@ func newIncludedName(p drive.Project, file string) (string, error) {
 		name, err = filepath.Rel(p.Root, name)
 	}
 	if err == nil {
-		name, err = stack.IncludedName(filepath.ToSlash(name))
+		name, err = include.CleanName(filepath.ToSlash(name))
 	}
 	if err != nil {
 		return "", err
 	}
-	switch _, err := stack.FilesIn(p.Root)(name); {
+	switch _, err := include.Dir(p.Root)(name); {
 	case err == nil:
 		return "", hint.Wrap(fmt.Errorf("%s already exists", file), "choose a new file")
 	case !errors.Is(err, fs.ErrNotExist):
@@ -111,7 +114,7 @@ func newIncludedName(p drive.Project, file string) (string, error) {
 }
 
 // existing reads the cluster's topics and, if it enforces ACLs, its users.
-func (a commands) existing(ctx context.Context, config stack.Config) (found stack.Existing, err error) {
+func (a commands) existing(ctx context.Context, config config.Config) (found export.Existing, err error) {
 	err = a.WithSession(ctx, readTimeout, func(ctx context.Context, s *opsconn.Session) error {
 		admin, err := s.Admin(ctx)
 		if err != nil {
@@ -120,7 +123,9 @@ func (a commands) existing(ctx context.Context, config stack.Config) (found stac
 		defer admin.Close()
 		custom := len(config.Kafka.Listeners) > 0 && config.Kafka.Config["authorizer.class.name"] != ""
 		live, err := readLiveState(ctx, s, admin, s.Cluster.Kafka.Closed() || custom)
-		found = stack.Existing{Topics: live.topics, Groups: live.groups, Rules: live.rules, Passwords: live.passwords, Quotas: live.quotas}
+		found = export.Existing{
+			Topics: live.topics, Groups: live.groups, Rules: live.rules, Passwords: live.passwords, Quotas: live.quotas,
+		}
 		return err
 	})
 	return found, err
@@ -136,8 +141,8 @@ func (a commands) include(p drive.Project, name string) error {
 	if err != nil {
 		return err
 	}
-	var config stack.Config
-	if text, err = stack.WithInclude(text, name); err == nil {
+	var config config.Config
+	if text, err = stackfile.WithInclude(text, name); err == nil {
 		config, err = app.ParseConfig(p, a.Stack, text)
 	}
 	if err == nil && !slices.Contains(config.Include, name) {

@@ -11,7 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/infra/stack"
+	stackcatalog "weir/infra/stack/catalog"
+	"weir/infra/stack/config"
 	"weir/ops/internal/drive"
 	"weir/provision/component/catalog"
 	"weir/provision/host"
@@ -71,7 +72,7 @@ func softwareTitles() string {
 	return strings.Join(titles, ", ")
 }
 
-func (a commands) fetch(ctx context.Context, p drive.Project, config stack.Config, to string) error {
+func (a commands) fetch(ctx context.Context, p drive.Project, config config.Config, to string) error {
 	dir, err := filepath.Abs(to)
 	if err != nil {
 		return err
@@ -88,7 +89,7 @@ func (a commands) fetch(ctx context.Context, p drive.Project, config stack.Confi
 	}
 	var locks []release.Lock
 	written, err := store.WithLocks(ctx, func() (err error) {
-		locks, err = config.Releases()
+		locks, err = stackcatalog.Releases(config)
 		return err
 	})
 	for _, file := range written {
@@ -102,7 +103,7 @@ func (a commands) fetch(ctx context.Context, p drive.Project, config stack.Confi
 			return err
 		}
 	}
-	files, bytes, err := release.FinishExport(dir, config.JobBinaries(p.Root))
+	files, bytes, err := release.FinishExport(dir, stackcatalog.Jobs().Binaries(config, p.Root))
 	if err != nil {
 		return hint.Wrap(err, "build the job binaries with `make build`, and the Spark job with `make spark`")
 	}
@@ -110,7 +111,7 @@ func (a commands) fetch(ctx context.Context, p drive.Project, config stack.Confi
 	if err := a.listPacks(ctx, store, locks); err != nil {
 		return err
 	}
-	subjects, err := config.Subjects(p.Root)
+	subjects, err := stackcatalog.Subjects(config, p.Root)
 	if err != nil {
 		return err
 	}

@@ -7,7 +7,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
 	"weir/ops/internal/app"
 	"weir/ops/internal/draft"
 	"weir/ops/internal/drive"
@@ -20,7 +20,7 @@ import (
 
 // markForwarded returns the indexes of the machines that were given as a forwarded port. The given address becomes
 // their sshAddress. Their address is a placeholder that passes validation, until resolveForwarded replaces it.
-func markForwarded(machines []stack.Machine) (indexes []int) {
+func markForwarded(machines []config.Machine) (indexes []int) {
 	for i, m := range machines {
 		if isForwarded(m, machines) {
 			indexes = append(indexes, i)
@@ -35,12 +35,12 @@ func markForwarded(machines []stack.Machine) (indexes []int) {
 
 // isForwarded reports whether the other machines cannot reach m at its given address, because that is a loopback
 // address or leads to another machine on another port.
-func isForwarded(m stack.Machine, all []stack.Machine) bool {
+func isForwarded(m config.Machine, all []config.Machine) bool {
 	ip, _ := netip.ParseAddr(m.Address) // a name yields the zero address
 	if ip.IsLoopback() || m.Address == "localhost" {
 		return m.Port != 0 && len(all) > 1
 	}
-	return slices.ContainsFunc(all, func(other stack.Machine) bool {
+	return slices.ContainsFunc(all, func(other config.Machine) bool {
 		return other.Address == m.Address && other.Port != m.Port
 	})
 }
@@ -71,7 +71,7 @@ func (a commands) resolveForwarded(ctx context.Context, p drive.Project, d *draf
 	return nil
 }
 
-func useForwardedAddress(ctx context.Context, r remote.Runner, m *stack.Machine) error {
+func useForwardedAddress(ctx context.Context, r remote.Runner, m *config.Machine) error {
 	output, err := readAddresses(ctx, r, m.SSHAddress)
 	if err != nil {
 		return err

@@ -4,7 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
+	"weir/infra/stack/parse"
 	"weir/ops/internal/app"
 	"weir/ops/internal/drive"
 )
@@ -35,7 +36,7 @@ func TestInit_AllDraftsAreValid(t *testing.T) {
 			t.Fatal(err)
 		}
 		tried++
-		config, err := stack.ParseFile(stack.Source{Stack: "demo", Home: "/home/anna"}, text)
+		config, err := parse.File(config.Source{Stack: "demo", Home: "/home/anna"}, text)
 		machines := max(f.containers, len(f.machines))
 		if err != nil || len(config.Kafka.Brokers) != machines {
 			t.Errorf("%+v: %v, for\n%s", f, err, text)

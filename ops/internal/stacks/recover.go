@@ -11,7 +11,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/infra/stack"
+	"weir/infra/stack/catalog"
+	kafkacomponent "weir/infra/stack/component/kafka"
+	"weir/infra/stack/component/topics"
+	"weir/infra/stack/component/users"
+	"weir/infra/stack/config"
+	"weir/infra/stack/export"
+	"weir/infra/stack/recovery"
+	"weir/infra/stack/survey"
 	"weir/ops/internal/app"
 	"weir/ops/internal/draft"
 	"weir/ops/internal/drive"
@@ -94,7 +101,7 @@ func (a commands) recover(ctx context.Context, f recoverFlags) error {
 	if err != nil {
 		return err
 	}
-	found, problems := stack.Recover(remains, lost)
+	found, problems := recovery.Recover(remains, lost)
 	if err := problems.Err(); err != nil {
 		return fmt.Errorf("cannot recover the stack file from these machines: %w", err)
 	}
@@ -140,29 +147,31 @@ func (a commands) fromState(ctx context.Context, p drive.Project) (written bool,
 }
 
 // lostMachines parses --lost values of the form name=address.
-func lostMachines(texts []string) ([]stack.Machine, error) {
-	var all []stack.Machine
+func lostMachines(texts []string) ([]config.Machine, error) {
+	var all []config.Machine
 	for _, text := range texts {
 		name, address, ok := strings.Cut(text, "=")
 		if !ok || name == "" || address == "" {
 			return nil, exit.Usage(hint.Wrap(fmt.Errorf("invalid value %q for --lost: expected name=address", text),
 				"use the machine's former name, or choose a new one if you do not know it"))
 		}
-		all = append(all, stack.Machine{Name: name, Address: address})
+		all = append(all, config.Machine{Name: name, Address: address})
 	}
 	return all, nil
 }
 
 // readMachines reads the files that weir wrote on each machine. typed holds the machines as given on the
 // command line.
-func (a commands) readMachines(ctx context.Context, p drive.Project, d draft.Draft, typed []string) ([]stack.Remains, error) {
+func (a commands) readMachines(
+	ctx context.Context, p drive.Project, d draft.Draft, typed []string,
+) ([]survey.Remains, error) {
 	config, err := a.connectionConfig(ctx, p, d, app.ParseConfig)
 	if err != nil {
 		return nil, err
 	}
 	a.WarnOfConfig(config, "")
 	pool := a.Connections().Machines()
-	all, errs := make([]stack.Remains, len(config.Machines)), make([]error, len(config.Machines))
+	all, errs := make([]survey.Remains, len(config.Machines)), make([]error, len(config.Machines))
 	var wg sync.WaitGroup
 	for i, m := range config.Machines {
 		all[i].Address = d.Machines[i].Address
@@ -186,7 +195,9 @@ func (a commands) readMachines(ctx context.Context, p drive.Project, d draft.Dra
 }
 
 // addLiveState adds the topics, users and IDs of lost brokers, which only the running cluster knows.
-func (a commands) addLiveState(ctx context.Context, p drive.Project, d draft.Draft, found *stack.Recovered) (clusterID string, err error) {
+func (a commands) addLiveState(
+	ctx context.Context, p drive.Project, d draft.Draft, found *survey.Recovered,
+) (clusterID string, err error) {
 	if found.Config.Kafka == nil {
 		return "", nil
 	}
@@ -194,11 +205,11 @@ func (a commands) addLiveState(ctx context.Context, p drive.Project, d draft.Dra
 	if err != nil {
 		return "", hint.Wrap(fmt.Errorf("cannot read the topics from the brokers: %w", err), "check that the brokers are running")
 	}
-	found.Seat(live.view)
+	kafkacomponent.AssignLostBrokerIDs(found, live.view)
 	var missing []string
-	found.Config, missing = found.Config.WithTopics(live.topics)
-	found.Config = found.Config.WithUsers(live.rules, live.passwords).WithQuotas(live.quotas)
-	found.Simplify(live.groups)
+	found.Config, missing = topics.With(found.Config, live.topics)
+	found.Config = users.WithQuotas(users.With(found.Config, live.rules, live.passwords), live.quotas)
+	export.Simplify(found, live.groups)
 	for _, name := range missing {
 		found.Notes = append(found.Notes, fmt.Sprintf("topic %s is required by a job but does not exist; the next `ops up` will create it", name))
 	}
@@ -231,7 +242,7 @@ func (a commands) queryLiveState(ctx context.Context, p drive.Project, d draft.D
 	if err != nil {
 		return live, err
 	}
-	session, err := opsconn.Open(ctx, config.Inventory(p.Root), a.Connection())
+	session, err := opsconn.Open(ctx, catalog.Inventory(config, p.Root), a.Connection())
 	if err != nil {
 		return live, err
 	}

@@ -6,14 +6,16 @@ import (
 	"slices"
 	"strings"
 
-	"weir/infra/stack"
+	"weir/infra/stack/catalog"
+	"weir/infra/stack/config"
+	"weir/infra/stack/survey"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/ui/table"
 	"weir/provision/monitoring"
 )
 
 // showRecovered prints the recovered cluster, any notes, and the commands to run next.
-func (a commands) showRecovered(p drive.Project, found stack.Recovered) error {
+func (a commands) showRecovered(p drive.Project, found survey.Recovered) error {
 	config, err := a.ReadConfig(p)
 	if err != nil {
 		return err
@@ -49,14 +51,14 @@ func (a commands) showRecovered(p drive.Project, found stack.Recovered) error {
 		printLine("- monitoring.alerts disables %s; remove any that were missing only because an earlier version of weir did not have them", strings.Join(off, ", "))
 	}
 	printLine("- these keys cannot be recovered from the machines, so set them again if you did not use the defaults: %s",
-		stack.UnrecoverableKeys())
+		catalog.UnrecoverableKeys())
 	printLine("- manually created topics are included too; remove any that weir should not manage from the stack file")
 	fmt.Fprint(a.Console.Out, a.ExpandCommands(fmt.Sprintf("\nreview differences  `ops preview --stack %s`\nrebuild the state   `ops up --stack %[1]s`\n", a.Stack)))
 	return nil
 }
 
 // nodesOn returns the IDs of the broker and dedicated controller on a machine.
-func nodesOn(k stack.Kafka, machine string) string {
+func nodesOn(k config.Kafka, machine string) string {
 	var nodes []string
 	if id, ok := k.Brokers[machine]; ok {
 		nodes = append(nodes, fmt.Sprint(id))
@@ -68,7 +70,7 @@ func nodesOn(k stack.Kafka, machine string) string {
 }
 
 // disabledAlerts returns the sorted names of the alerts that a config disables.
-func disabledAlerts(c stack.Config) []string {
+func disabledAlerts(c config.Config) []string {
 	if c.Monitoring == nil {
 		return nil
 	}

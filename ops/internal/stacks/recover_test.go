@@ -7,7 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
+	"weir/infra/stack/survey"
 	"weir/ops/internal/app/apptest"
 	"weir/ops/internal/draft"
 	"weir/ops/internal/drive"
@@ -15,19 +16,26 @@ import (
 
 func TestRecover_WritesMinimalStackFile(t *testing.T) {
 	d := draft.Draft{
-		Machines: []stack.Machine{{Name: "prod-1", Address: "db-2.example", User: "fams"}, {Name: "prod-2", Address: "192.168.1.1"}},
-		SSH:      stack.SSH{User: "root", PrivateKeyFile: "~/.ssh/id_ed25519", KnownHosts: "~/.ssh/known_hosts"},
+		Machines: []config.Machine{{Name: "prod-1", Address: "db-2.example", User: "fams"}, {Name: "prod-2", Address: "192.168.1.1"}},
+		SSH:      config.SSH{User: "root", PrivateKeyFile: "~/.ssh/id_ed25519", KnownHosts: "~/.ssh/known_hosts"},
 	}
-	d.SetRecovered(stack.Recovered{
+	d.SetRecovered(survey.Recovered{
 		Reached: map[string]string{"db-1": "192.168.1.1", "db-2": "db-2.example"},
-		Config: stack.Config{
-			Name:      "forum",
-			Machines:  []stack.Machine{{Name: "db-1", Address: "192.168.1.1"}, {Name: "db-2", Address: "192.168.1.2", Architecture: "arm64", Rack: "010"}, {Name: "db-3", Address: "192.168.1.3"}},
-			OS:        stack.OS{Swappiness: "keep"},
-			ZooKeeper: &stack.ZooKeeper{},
-			Kafka:     &stack.Kafka{Brokers: map[string]int32{"db-1": 7, "db-2": 0}, Config: stack.Settings{"log.retention.hours": "48", "odd": "3.0", "compression.type": "zstd"}},
-			Topics:    []stack.Topic{{Name: "clicks", Partitions: 3, Config: stack.Settings{"retention.ms": "604800000"}}},
-			Jobs:      []stack.Job{{Name: "producer", Kind: "producer", Machine: "db-1", Topic: "clicks", Args: stack.Settings{"seed": "7"}}},
+		Config: config.Config{
+			Name: "forum",
+			Machines: []config.Machine{
+				{Name: "db-1", Address: "192.168.1.1"},
+				{Name: "db-2", Address: "192.168.1.2", Architecture: "arm64", Rack: "010"},
+				{Name: "db-3", Address: "192.168.1.3"},
+			},
+			OS:        config.OS{Swappiness: "keep"},
+			ZooKeeper: &config.ZooKeeper{},
+			Kafka: &config.Kafka{
+				Brokers: map[string]int32{"db-1": 7, "db-2": 0},
+				Config:  config.Settings{"log.retention.hours": "48", "odd": "3.0", "compression.type": "zstd"},
+			},
+			Topics: []config.Topic{{Name: "clicks", Partitions: 3, Config: config.Settings{"retention.ms": "604800000"}}},
+			Jobs:   []config.Job{{Name: "producer", Kind: "producer", Machine: "db-1", Topic: "clicks", Args: config.Settings{"seed": "7"}}},
 		},
 	})
 	text, err := d.YAML("prod")
@@ -65,15 +73,15 @@ func TestRecover_WritesMinimalStackFile(t *testing.T) {
 }
 
 func TestRecover_KeepsForwardedPorts(t *testing.T) {
-	d := draft.Draft{Machines: []stack.Machine{
+	d := draft.Draft{Machines: []config.Machine{
 		{Address: "10.0.0.2", SSHAddress: "127.0.0.1", Port: 2222},
 		{Address: "10.0.0.1", SSHAddress: "127.0.0.1", Port: 2221},
 	}}
-	d.SetRecovered(stack.Recovered{
+	d.SetRecovered(survey.Recovered{
 		Reached: map[string]string{"db-1": "10.0.0.1"},
-		Config:  stack.Config{Machines: []stack.Machine{{Name: "db-1", Address: "10.0.0.1"}}},
+		Config:  config.Config{Machines: []config.Machine{{Name: "db-1", Address: "10.0.0.1"}}},
 	})
-	want := stack.Machine{Name: "db-1", Address: "10.0.0.1", SSHAddress: "127.0.0.1", Port: 2221}
+	want := config.Machine{Name: "db-1", Address: "10.0.0.1", SSHAddress: "127.0.0.1", Port: 2221}
 	if d.Machines[0] != want {
 		t.Errorf("got %+v, want %+v", d.Machines[0], want)
 	}
@@ -93,7 +101,7 @@ func TestShowRecovered_ListsNodesPerMachine(t *testing.T) {
 	a, _ := apptest.WithInput("")
 	var shown strings.Builder
 	a.Stack, a.Console.Out = "prod", &shown
-	if err := (commands{a}).showRecovered(p, stack.Recovered{}); err != nil {
+	if err := (commands{a}).showRecovered(p, survey.Recovered{}); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{`a +10.0.0.1 +0\n`, `b +10.0.0.2 +1, controller 3001\n`, `c +10.0.0.3 +controller 3002\n`} {

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
 	"weir/ops/internal/app"
 	"weir/ops/internal/draft"
 	"weir/ops/internal/drive"
@@ -29,11 +29,11 @@ func (a commands) pin(ctx context.Context, p drive.Project, d *draft.Draft) erro
 			return err
 		}
 		j.HostKey = keys[0]
-		config, err := a.connectionConfig(ctx, p, *d, app.ParseUnpinned)
+		cfg, err := a.connectionConfig(ctx, p, *d, app.ParseUnpinned)
 		if err != nil {
 			return err
 		}
-		jump = config.Host(p.Root, stack.Machine{}).Jump
+		jump = cfg.Host(p.Root, config.Machine{}).Jump
 	}
 	var hosts []remote.Host
 	for _, m := range d.Machines {

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
 	"weir/ops/internal/app"
 	"weir/ops/internal/app/apptest"
 	"weir/ops/internal/draft"
@@ -29,8 +29,11 @@ func TestPin_ScansThroughJumpHost(t *testing.T) {
 	a, shown := apptest.WithInput("yes\nyes\n")
 	a.Stack = "lab"
 	d := draft.Draft{
-		SSH:      stack.SSH{User: "root", PrivateKeyFile: keyFile(t, jump), Jump: &stack.Jump{Address: "127.0.0.1", Port: jump.Host().Port}},
-		Machines: []stack.Machine{{Name: "a", Address: "127.0.0.1", Port: machine.Host().Port}},
+		SSH: config.SSH{
+			User: "root", PrivateKeyFile: keyFile(t, jump),
+			Jump: &config.Jump{Address: "127.0.0.1", Port: jump.Host().Port},
+		},
+		Machines: []config.Machine{{Name: "a", Address: "127.0.0.1", Port: machine.Host().Port}},
 	}
 	if err := (commands{a}).pin(t.Context(), drive.Project{Root: t.TempDir()}, &d); err != nil {
 		t.Fatal(err)
@@ -57,8 +60,10 @@ func TestDetectArchitectures_DoesNotDependOnWorkstation(t *testing.T) {
 			t.Fatal(err)
 		}
 		s := remotetest.Start(t, remotetest.Config{Env: []string{"PATH=" + bin + ":" + os.Getenv("PATH")}})
-		d := draft.Draft{Machines: []stack.Machine{{Name: "a", Address: "127.0.0.1", Port: s.Host().Port, HostKey: s.Host().HostKey}}}
-		config := stack.Config{Machines: d.Machines, SSH: stack.SSH{PrivateKeyFile: keyFile(t, s)}}
+		d := draft.Draft{Machines: []config.Machine{
+			{Name: "a", Address: "127.0.0.1", Port: s.Host().Port, HostKey: s.Host().HostKey},
+		}}
+		config := config.Config{Machines: d.Machines, SSH: config.SSH{PrivateKeyFile: keyFile(t, s)}}
 		err := commands{new(app.App)}.detectArchitectures(t.Context(), &d, config, "")
 		if err != nil || d.Machines[0].Architecture != want {
 			t.Errorf("%s: got %q, %v; want %q", uname, d.Machines[0].Architecture, err, want)

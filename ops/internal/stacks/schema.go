@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/infra/stack"
+	"weir/infra/stack/schema"
 	"weir/ops/internal/draft"
 )
 
@@ -18,7 +18,7 @@ project; use this command to update that copy after upgrading weir.`,
 		Example: "  ops stack schema > " + draft.SchemaFile,
 		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
-			_, err := io.WriteString(a.Console.Out, stack.JSONSchema())
+			_, err := io.WriteString(a.Console.Out, schema.JSON)
 			return err
 		},
 	}

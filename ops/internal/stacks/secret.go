@@ -8,7 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/infra/stack"
+	"weir/infra/stack/catalog"
+	"weir/infra/stack/config"
 	"weir/ops/internal/app"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
@@ -73,8 +74,8 @@ Afterwards, set the secrets again and run ops up, which rebuilds the state from 
 }
 
 func (a commands) setSecretCommand() *cobra.Command {
-	names := strings.Join(stack.SecretKeys(), ", ")
-	ofComponents := strings.Join(stack.ComponentSecretPrefixes(), "NAME or ") + "NAME"
+	names := strings.Join(config.SecretKeys(), ", ")
+	ofComponents := strings.Join(catalog.SecretPrefixes(), "NAME or ") + "NAME"
 	return &cobra.Command{
 		Use:   "set NAME",
 		Short: "Set a secret from a prompt or from standard input",
@@ -91,10 +92,11 @@ reference in the stack file (docs/ssh.md#secret-references).`,
 		Example: `  ops secret set sudoPassword --stack prod
   ops secret set sshPrivateKey --stack prod < key.pem`,
 		Args:      app.ExactlyOne,
-		ValidArgs: stack.SecretKeys(),
+		ValidArgs: config.SecretKeys(),
 		RunE: func(c *cobra.Command, args []string) error {
 			name := strings.TrimPrefix(args[0], "weir:")
-			if !slices.Contains(stack.SecretKeys(), name) && stack.PasswordOf(name)+stack.SettingOf(name) == "" && !stack.IsComponentSecret(name) {
+			if !slices.Contains(config.SecretKeys(), name) && config.PasswordOf(name)+config.SettingOf(name) == "" &&
+				!catalog.IsComponentSecret(name) {
 				return exit.Usage(hint.Wrap(fmt.Errorf("unknown secret %q", name),
 					"the valid names are %s, password.USER, kafka.SETTING and %s", names, ofComponents))
 			}

@@ -12,18 +12,19 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/infra/stack"
+	"weir/infra/stack/component/machines"
+	"weir/infra/stack/config"
 	"weir/ops/internal/drive"
 )
 
 // machineFlag parses name=user@address:port. Only the address is required.
-func machineFlag(index int, name, text string) stack.Machine {
+func machineFlag(index int, name, text string) config.Machine {
 	label, address, named := strings.Cut(text, "=")
 	if !named {
 		label, address = fmt.Sprintf("%s-%d", name, index+1), text
 	}
 	user, host, port := splitDestination(address)
-	return stack.Machine{Name: cmp.Or(label, name), Address: host, User: user, Port: port}
+	return config.Machine{Name: cmp.Or(label, name), Address: host, User: user, Port: port}
 }
 
 // splitDestination parses [user@]address[:port], in which an IPv6 address with a port has brackets. An invalid port
@@ -65,8 +66,8 @@ func localUser() string {
 
 // sshFlags returns the SSH settings from the flags, with defaults applied. local is the name of the current
 // user.
-func sshFlags(f initFlags, local string) stack.SSH {
-	s := stack.SSH{User: cmp.Or(f.user, local), PrivateKeyFile: f.key, Agent: f.agent, KnownHosts: f.known}
+func sshFlags(f initFlags, local string) config.SSH {
+	s := config.SSH{User: cmp.Or(f.user, local), PrivateKeyFile: f.key, Agent: f.agent, KnownHosts: f.known}
 	if s.PrivateKeyFile == "" && !s.Agent {
 		s.PrivateKeyFile = defaultKey()
 		s.Agent = s.PrivateKeyFile == ""
@@ -76,7 +77,7 @@ func sshFlags(f initFlags, local string) stack.SSH {
 	}
 	if f.jump != "" {
 		user, address, port := splitDestination(f.jump)
-		s.Jump = &stack.Jump{User: user, Address: address, Port: port}
+		s.Jump = &config.Jump{User: user, Address: address, Port: port}
 	}
 	return s
 }
@@ -99,7 +100,7 @@ func fromRoot(p drive.Project, path string) string {
 
 // defaultKey returns the first of ssh's default key files that exists, or "".
 func defaultKey() string {
-	for _, name := range stack.UsualKeys {
+	for _, name := range machines.UsualKeys {
 		if inSSHDir(name) {
 			return "~/.ssh/" + name
 		}

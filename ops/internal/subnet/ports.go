@@ -5,7 +5,7 @@ import (
 	"net"
 	"net/netip"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
 )
 
 // firstContainer is the last octet of the first container's address. Lower addresses are reserved for the host.
@@ -27,7 +27,7 @@ func (r Routing) BasePort(subnet netip.Prefix, containers int) (int, error) {
 	const first, perSubnet, step = 20000, 40, 3000
 	var err error
 	for base := first + perSubnet*int(subnet.Addr().As4()[2]); base > first/2; base -= step {
-		port := stack.Containers{Subnet: subnet.String(), BasePort: base}.PublishedPort(Address(subnet, 0))
+		port := config.Containers{Subnet: subnet.String(), BasePort: base}.PublishedPort(Address(subnet, 0))
 		if err = checkFree(port, 2*containers); err == nil {
 			return base, nil
 		}

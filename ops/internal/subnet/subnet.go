@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"weir/infra/stack"
+	"weir/infra/stack/containers"
 	"weir/ops/internal/exit"
 	"weir/provision/message/hint"
 	"weir/provision/remote"
@@ -110,7 +110,7 @@ func Local() (Routing, error) {
 	if err != nil {
 		return Routing{}, err
 	}
-	engine, err := stack.DescribeEngine(context.Background()) // its requests have timeouts
+	engine, err := containers.DescribeEngine(context.Background()) // its requests have timeouts
 	r := Routing{InterfaceAddrs: own, Range: named, Routes: engine.Subnets, Publish: err == nil && !engine.Routable, EngineErr: err}
 	for _, a := range own {
 		if p, err := netip.ParsePrefix(a.String()); err == nil {

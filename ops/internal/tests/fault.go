@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/infra/stack"
+	"weir/infra/stack/containers"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/tests/reusable"
 	"weir/provision/message/hint"
@@ -31,13 +31,13 @@ A cluster of ops test --reuse refuses a fault while another run holds it, and is
 		Args: cobra.ExactArgs(2),
 		ValidArgsFunction: func(c *cobra.Command, args []string, word string) ([]string, cobra.ShellCompDirective) {
 			if len(args) == 0 {
-				return stack.Faults(), cobra.ShellCompDirectiveNoFileComp
+				return containers.Faults(), cobra.ShellCompDirectiveNoFileComp
 			}
 			return a.CompleteMachine(c, args[1:], word)
 		},
 		RunE: func(c *cobra.Command, args []string) error {
-			if !slices.Contains(stack.Faults(), args[0]) {
-				return exit.Usage(fmt.Errorf("unknown fault %q: expected one of %s", args[0], strings.Join(stack.Faults(), ", ")))
+			if !slices.Contains(containers.Faults(), args[0]) {
+				return exit.Usage(fmt.Errorf("unknown fault %q: expected one of %s", args[0], strings.Join(containers.Faults(), ", ")))
 			}
 			cluster, err := a.Cluster(c.Context())
 			if err != nil {
@@ -55,13 +55,16 @@ A cluster of ops test --reuse refuses a fault while another run holds it, and is
 				return err
 			}
 			project, err := a.Project()
-			if err == nil && args[0] != stack.Heal { // a refusal must leave no run log, which would retire the cluster
+			// A refusal must leave no run log, which would retire the cluster.
+			if err == nil && args[0] != containers.Heal {
 				err = reusable.Dir(project.Root).PrepareFault(c.Context())
 			}
 			if err != nil {
 				return err
 			}
-			return a.LogLocalChange(c.Context(), args[0]+" on "+args[1], func() error { return stack.Fault(c.Context(), cluster.Name, args[1], args[0]) })
+			return a.LogLocalChange(c.Context(), args[0]+" on "+args[1], func() error {
+				return containers.Fault(c.Context(), cluster.Name, args[1], args[0])
+			})
 		},
 	}
 }

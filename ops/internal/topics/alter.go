@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/infra/stack"
+	stackconfig "weir/infra/stack/config"
 	"weir/ops/internal/app"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/opsconn"
@@ -126,7 +126,7 @@ func (a commands) alterTopic(ctx context.Context, s *opsconn.Session, k *app.Con
 		a.warnSmallMessages(change.Set, config.TopicSizeKey)
 	}
 	for _, j := range jobsOf(s.Cluster, name) {
-		if j.Kind == stack.Producer && kafka.Compacts(want.Config["cleanup.policy"]) {
+		if j.Kind == stackconfig.Producer && kafka.Compacts(want.Config["cleanup.policy"]) {
 			a.Console.Warn("job " + j.Name + " will fail: it produces records without a key, which a topic with cleanup.policy=compact rejects")
 		}
 	}

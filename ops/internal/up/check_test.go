@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"weir/infra/stack"
 	"weir/ops/internal/app"
 	"weir/ops/internal/app/apptest"
 	"weir/ops/internal/drive"
@@ -23,7 +22,7 @@ func runFinalCheck(t *testing.T, ctx context.Context, port int) (runlog.Run, err
 	cluster := inventory.Cluster{Name: "demo", Machines: []inventory.Machine{{Name: "a", Address: "127.0.0.1", Host: remote.Host{
 		Name: "a", Address: "127.0.0.1", Port: port, Password: "secret", InsecureIgnoreHostKey: true,
 	}}}}
-	s := &app.OpenedStack{Stack: &drive.Stack{Name: "demo", Project: drive.Project{Root: t.TempDir()}}, Config: stack.Config{}}
+	s := &app.OpenedStack{Stack: &drive.Stack{Name: "demo", Project: drive.Project{Root: t.TempDir()}}}
 	a, _ := apptest.WithInput("")
 	logs := s.Project.Runs(s.Name)
 	ended := a.LogRun(ctx, logs, s.Name, func(*runlog.Log) error { return commands{a}.checkUp(ctx, s, cluster, true, false) })

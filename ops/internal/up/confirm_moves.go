@@ -5,7 +5,7 @@ import (
 	"context"
 	"fmt"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
 	"weir/ops/internal/app"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/topics/movetable"
@@ -49,7 +49,7 @@ func (r *run) confirmRebalance(context.Context) error {
 	switch {
 	case d == nil:
 		return nil
-	case r.stack.Config.Kafka.Balance == stack.AlwaysBalance || len(r.stack.Options.Rebalance) > 0:
+	case r.stack.Config.Kafka.Balance == config.AlwaysBalance || len(r.stack.Options.Rebalance) > 0:
 		return r.showMoves(d)
 	case !r.canPrompt():
 		return nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 
+	"weir/infra/stack/catalog"
 	"weir/ops/internal/app"
 	"weir/ops/internal/app/apptest"
 	"weir/ops/internal/drive"
@@ -51,7 +52,7 @@ func stackWithMachine(t *testing.T, p drive.Project, machine string, changed *bo
 	if err != nil {
 		t.Fatal(err)
 	}
-	cluster, err := json.Marshal(config.Inventory(p.Root))
+	cluster, err := json.Marshal(catalog.Inventory(config, p.Root))
 	if err != nil {
 		t.Fatal(err)
 	}

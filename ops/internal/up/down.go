@@ -12,7 +12,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/infra/stack"
+	"weir/infra/stack/catalog"
+	"weir/infra/stack/config"
+	"weir/infra/stack/containers"
 	"weir/ops/internal/app"
 	"weir/ops/internal/draft"
 	"weir/ops/internal/drive"
@@ -71,7 +73,7 @@ type target struct {
 	*drive.Stack
 	// config is the parsed stack file, if it could be read. cluster is the cluster name from that config,
 	// falling back to the stack name.
-	config  stack.Config
+	config  config.Config
 	cluster string
 	// containers is true if every machine is a container, so that the stack can be removed without the engine.
 	containers bool
@@ -91,7 +93,7 @@ func (a commands) checkContainerOwner(ctx context.Context, t *target, forget boo
 	if !t.Exists() || forget {
 		shared = ""
 	}
-	foreign := (*stack.ForeignError)(nil)
+	foreign := (*containers.ForeignError)(nil)
 	if !errors.As(a.CheckOwner(ctx, t.cluster), &foreign) { // an unreachable container engine is reported during the removal
 		if shared != "" && t.containersMissing(ctx) {
 			return hint.Wrap(fmt.Errorf("nothing was removed: the state in %s is shared, and the stack's containers are not on this host", shared),
@@ -117,7 +119,7 @@ func (t *target) containersMissing(ctx context.Context) bool {
 		if !m.Container {
 			continue
 		}
-		if state, err := stack.ContainerState(ctx, t.cluster, m.Name); err != nil || state != "missing" {
+		if state, err := containers.State(ctx, t.cluster, m.Name); err != nil || state != "missing" {
 			return false
 		}
 	}
@@ -144,7 +146,7 @@ func (a commands) target() (*target, error) {
 	if config, err := a.ReadConfig(p); err == nil {
 		t.config, t.cluster, t.Stack = config, config.Name, app.WithHostKeys(s, config)
 		t.containers = config.ContainerCount() == len(config.Machines)
-		return t, a.Unlock(config.Inventory(p.Root).Machines)
+		return t, a.Unlock(catalog.Inventory(config, p.Root).Machines)
 	}
 	if existing, made := t.machines(); len(made) > 0 {
 		t.containers = len(existing) == 0
@@ -367,7 +369,7 @@ func (a commands) sweep(ctx context.Context, t *target) ([]string, error) {
 	var swept []string
 	err := a.CheckOwner(ctx, t.cluster) // check again, because the prompt may have taken a long time
 	if err == nil {
-		swept, err = stack.Sweep(ctx, t.cluster)
+		swept, err = containers.Sweep(ctx, t.cluster)
 	}
 	if err != nil && t.config.ContainerCount() > 0 {
 		return swept, fmt.Errorf("remove the containers of stack %s: %w", t.Name, err)

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
 	"weir/ops/internal/app/apptest"
 	"weir/ops/internal/drive"
 )
@@ -28,13 +28,19 @@ func TestShowRemains_GroupsMachines(t *testing.T) {
 // The prompt must only promise that records are kept if they really are. Containers are removed with all their
 // data.
 func TestDown_PromptMentionsKeptRecordsOnlyIfTrue(t *testing.T) {
-	own, container := stack.Config{Machines: []stack.Machine{{Name: "db-1"}}}, stack.Config{Machines: []stack.Machine{{Name: "db-1", Container: true}}}
+	own := config.Config{Machines: []config.Machine{{Name: "db-1"}}}
+	container := config.Config{Machines: []config.Machine{{Name: "db-1", Container: true}}}
 	for _, c := range []struct {
 		name   string
-		config stack.Config
+		config config.Config
 		forget bool
 		want   bool
-	}{{"existing machines", own, false, true}, {"existing machines with --forget", own, true, false}, {"containers", container, false, false}, {"no stack file", stack.Config{}, false, false}} {
+	}{
+		{"existing machines", own, false, true},
+		{"existing machines with --forget", own, true, false},
+		{"containers", container, false, false},
+		{"no stack file", config.Config{}, false, false},
+	} {
 		a, stderr := apptest.WithInput("yes\n")
 		s, err := drive.New(projectWithCLI(t), "demo", nil, func(string) {})
 		if err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"weir/infra/stack/catalog"
 	"weir/ops/internal/app"
 	"weir/ops/internal/components"
 	"weir/ops/internal/up/plan"
@@ -19,7 +20,7 @@ func (a commands) warnAboutJobs(ctx context.Context, s *app.OpenedStack, d plan.
 		return nil // the update reports an unreadable state
 	}
 	defer session.Close()
-	for _, warning := range components.JobWarnings(ctx, session, s.Config.Inventory(s.Project.Root)) {
+	for _, warning := range components.JobWarnings(ctx, session, catalog.Inventory(s.Config, s.Project.Root)) {
 		warning = a.ExpandCommands(warning)
 		a.Console.Warn(warning)
 		warnings = append(warnings, warning)

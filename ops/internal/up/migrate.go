@@ -12,7 +12,8 @@ import (
 	"github.com/google/renameio/v2"
 	"github.com/spf13/cobra"
 
-	"weir/infra/stack"
+	"weir/infra/stack/catalog"
+	"weir/infra/stack/stackfile"
 	"weir/ops/internal/app"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
@@ -172,7 +173,7 @@ func (a commands) rollBack(ctx context.Context, yes bool) error {
 		fmt.Fprintln(a.Console.Out, "nothing to roll back: the cluster is in ZooKeeper mode")
 		return nil
 	}
-	if err := s.Resolve(ctx, s.Config.UsedSecrets()); err != nil {
+	if err := s.Resolve(ctx, catalog.UsedSecrets(s.Config)); err != nil {
 		return err
 	}
 	file := s.Project.StackFile(s.Name)
@@ -181,7 +182,7 @@ func (a commands) rollBack(ctx context.Context, yes bool) error {
 		return err
 	}
 	if s.Config.KafkaSpec().Phase() == kafka.Migrated {
-		text, err := stack.WithMode(was, kafka.ZooKeeper)
+		text, err := stackfile.WithMode(was, kafka.ZooKeeper)
 		if err != nil {
 			return err
 		}

@@ -4,14 +4,17 @@ import (
 	"strings"
 	"testing"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
 	"weir/ops/internal/app"
 	"weir/ops/internal/drive"
 	"weir/provision/kafka"
 )
 
 func TestNextStep_NoRollbackOnceFinalizing(t *testing.T) {
-	s := &app.OpenedStack{Stack: &drive.Stack{Name: "prod"}, Config: stack.Config{Kafka: &stack.Kafka{Mode: string(kafka.KRaft)}}}
+	s := &app.OpenedStack{
+		Stack:  &drive.Stack{Name: "prod"},
+		Config: config.Config{Kafka: &config.Kafka{Mode: string(kafka.KRaft)}},
+	}
 	for _, c := range []struct {
 		phases map[string]kafka.Phase
 		want   string

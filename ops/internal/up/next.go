@@ -5,7 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"weir/infra/stack"
+	"weir/infra/stack/component/users"
+	"weir/infra/stack/config"
 	"weir/ops/internal/components"
 	"weir/ops/internal/components/descriptor"
 	"weir/ops/internal/draft"
@@ -64,7 +65,7 @@ func (a commands) printNext(ctx context.Context, s *drive.Stack, c inventory.Clu
 		}
 	}
 	for _, j := range c.Jobs {
-		if j.Kind == stack.Popularity {
+		if j.Kind == config.Popularity {
 			fmt.Fprintf(out, "popular pages       %s\n", pageOf(c, j, option))
 		}
 	}
@@ -89,7 +90,7 @@ func (a commands) printNext(ctx context.Context, s *drive.Stack, c inventory.Clu
 
 // clientFiles returns the command that writes the client configuration for a secured cluster. logins holds the
 // users whose passwords are known.
-func clientFiles(c inventory.Cluster, option string, logins map[string]stack.Login) string {
+func clientFiles(c inventory.Cluster, option string, logins map[string]users.Login) string {
 	var names, unknown []string
 	for _, u := range c.Users {
 		if _, known := logins[u.Name]; known || u.Authentication != "" {
@@ -111,7 +112,7 @@ func clientFiles(c inventory.Cluster, option string, logins map[string]stack.Log
 
 // pageOf returns the URL of a calculator's web page, or the command that opens it.
 func pageOf(c inventory.Cluster, j inventory.Job, option string) string {
-	if j.Page != nil && j.Page.Access == stack.Public && !c.Published() {
+	if j.Page != nil && j.Page.Access == config.Public && !c.Published() {
 		return "http://" + j.Page.Address + "/"
 	}
 	return "`ops open" + option + " --job " + j.Name + "`"

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"weir/infra/stack"
+	userscomponent "weir/infra/stack/component/users"
 	"weir/provision/inventory"
 )
 
@@ -20,9 +20,9 @@ func TestClientFiles_ListsOnlyUsersWithKnownPasswords(t *testing.T) {
 		"no known password":   {users, nil, "user audit has two passwords, but neither is in the stack's state; revoke the one that no client uses"},
 		"no users":            {users[:1], nil, "add a user first with `ops user add --stack prod NAME"},
 	} {
-		logins := map[string]stack.Login{}
+		logins := map[string]userscomponent.Login{}
 		for _, user := range c.known {
-			logins[user] = stack.Login{}
+			logins[user] = userscomponent.Login{}
 		}
 		if got := clientFiles(inventory.Cluster{Users: c.users}, " --stack prod", logins); !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)

@@ -18,7 +18,9 @@ import (
 	"github.com/google/renameio/v2"
 	"github.com/spf13/cobra"
 
-	"weir/infra/stack"
+	"weir/infra/stack/catalog"
+	"weir/infra/stack/config"
+	"weir/infra/stack/stackfile"
 	"weir/ops/internal/app"
 	"weir/ops/internal/draft"
 	"weir/ops/internal/drive"
@@ -84,33 +86,33 @@ func (a commands) preflight(ctx context.Context, stackFile string) (preflight.Re
 	if err != nil {
 		return preflight.Report{}, err
 	}
-	config, err := a.DeclaredConfig(ctx, p)
+	cfg, err := a.DeclaredConfig(ctx, p)
 	if err != nil {
 		return preflight.Report{}, err
 	}
 	if a.SelectsClusterResource() {
-		return a.preflightDeployed(ctx, config, p.Root)
+		return a.preflightDeployed(ctx, cfg, p.Root)
 	}
-	if config.Secrets != (stack.Secrets{}) { // the parsed config only has placeholders for secrets
+	if cfg.Secrets != (config.Secrets{}) { // the parsed config only has placeholders for secrets
 		s, err := a.Engine(p)
 		if err != nil {
 			return preflight.Report{}, err
 		}
-		if config, err = app.WithSecrets(ctx, s, config); err != nil {
+		if cfg, err = app.WithSecrets(ctx, s, cfg); err != nil {
 			return preflight.Report{}, err
 		}
 	}
-	return a.runPreflight(ctx, config, p.Root)
+	return a.runPreflight(ctx, cfg, p.Root)
 }
 
 // preflightDeployed is like runPreflight, but connects as the other commands do. Only the inventory of a Cluster
 // resource has all its SSH secrets and host keys.
-func (a commands) preflightDeployed(ctx context.Context, config stack.Config, root string) (preflight.Report, error) {
+func (a commands) preflightDeployed(ctx context.Context, config config.Config, root string) (preflight.Report, error) {
 	cluster, err := a.Cluster(ctx)
 	if err != nil {
 		return preflight.Report{}, err
 	}
-	subjects, err := config.Subjects(root)
+	subjects, err := catalog.Subjects(config, root)
 	if err != nil {
 		return preflight.Report{}, err
 	}
@@ -126,30 +128,30 @@ func (a commands) preflightDeployed(ctx context.Context, config stack.Config, ro
 
 // readStackFile reads a stack file outside any project. Its secrets cannot be decrypted, and relative paths are
 // resolved against the file's directory.
-func readStackFile(file string) (config stack.Config, root string, err error) {
-	text, err := stack.ReadFile(file)
+func readStackFile(file string) (cfg config.Config, root string, err error) {
+	text, err := stackfile.Read(file)
 	if errors.Is(err, fs.ErrNotExist) {
-		return config, "", exit.Usage(hint.Wrap(fmt.Errorf("stack file %s does not exist", file), "create one with `ops init`"))
+		return cfg, "", exit.Usage(hint.Wrap(fmt.Errorf("stack file %s does not exist", file), "create one with `ops init`"))
 	}
 	if err != nil {
-		return config, "", err
+		return cfg, "", err
 	}
 	if root, err = filepath.Abs(filepath.Dir(file)); err != nil {
-		return config, "", err
+		return cfg, "", err
 	}
 	if json.Valid(text) {
-		return config, "", exit.Usage(hint.Wrap(fmt.Errorf("%s is a JSON file, possibly an inventory", file),
+		return cfg, "", exit.Usage(hint.Wrap(fmt.Errorf("%s is a JSON file, possibly an inventory", file),
 			"--stack-file expects a YAML stack file created by `ops init`"))
 	}
-	config, err = app.ParseConfig(drive.Project{Root: root}, stackOf(file), text)
+	cfg, err = app.ParseConfig(drive.Project{Root: root}, stackOf(file), text)
 	switch {
 	case err != nil:
 		err = exit.Usage(fmt.Errorf("%s: %w", file, err))
-	case config.Secrets != (stack.Secrets{}):
+	case cfg.Secrets != (config.Secrets{}):
 		err = exit.Usage(hint.Wrap(fmt.Errorf("%s contains secrets that can only be decrypted in its project", file),
 			"in the project directory, run `ops preflight --stack %s`", stackOf(file)))
 	}
-	return config, root, err
+	return cfg, root, err
 }
 
 // stackOf returns the stack name of a file, such as prod for Pulumi.prod.yaml.
@@ -174,7 +176,7 @@ func (a commands) beginPreflight(ctx context.Context, s *app.OpenedStack, what s
 	begin := sync.OnceFunc(func() {
 		go func() {
 			defer close(done)
-			var config stack.Config
+			var config config.Config
 			if config, err = app.WithSecrets(ctx, s.Stack, s.Config); err == nil {
 				report, err = a.runPreflight(ctx, config, s.Project.Root)
 			}
@@ -227,8 +229,8 @@ func (a commands) advise(stack string, advice []string) {
 }
 
 // runPreflight runs the preflight checks on a config's machines.
-func (a commands) runPreflight(ctx context.Context, config stack.Config, root string) (preflight.Report, error) {
-	subjects, err := config.Subjects(root)
+func (a commands) runPreflight(ctx context.Context, config config.Config, root string) (preflight.Report, error) {
+	subjects, err := catalog.Subjects(config, root)
 	if err != nil {
 		return preflight.Report{}, err
 	}
@@ -236,7 +238,7 @@ func (a commands) runPreflight(ctx context.Context, config stack.Config, root st
 }
 
 func (a commands) checkSubjects(
-	ctx context.Context, config stack.Config, subjects []preflight.Subject,
+	ctx context.Context, config config.Config, subjects []preflight.Subject,
 ) (preflight.Report, error) {
 	pool := a.Connections().Machines(opsconn.Interactive())
 	connect := func(h remote.Host) remote.Runner { return pool.On(h) }
@@ -313,7 +315,7 @@ func (a commands) writeHostKeys(file string, keys map[string]string) error {
 	if err != nil {
 		return err
 	}
-	if text, err = stack.WithHostKeys(text, keys); err != nil {
+	if text, err = stackfile.WithHostKeys(text, keys); err != nil {
 		return fmt.Errorf("%s: %w", app.Relative(file), err)
 	}
 	if err := renameio.WriteFile(file, text, info.Mode().Perm()); err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"weir/infra/stack/catalog"
 	"weir/ops/internal/app"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/drive/event"
@@ -66,7 +67,7 @@ Use -o markdown to format the plan, including any error, as a GitHub or GitLab c
 			d.Error = a.ExpandCommands(d.Error)
 			d.Warnings = append(d.Warnings, a.warnAboutJobs(c.Context(), s, d)...)
 			if *format == app.Markdown {
-				for _, w := range s.Config.Warnings() {
+				for _, w := range catalog.Warnings(s.Config) {
 					d.Warnings = append(d.Warnings, w.String())
 				}
 			}

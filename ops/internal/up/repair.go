@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/infra/stack"
+	"weir/infra/stack/applied"
 	"weir/ops/internal/app"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/drive/event"
@@ -71,7 +71,7 @@ that have to load them. It skips a component that also needs another repair, and
 type repairRun struct {
 	*run
 	flags   repairFlags
-	applied stack.Record
+	applied applied.Record
 	// blocked has the reason for each renewal that was skipped as a key.
 	blocked sync.Map
 	// unchecked is the reason why the topics could not be checked for manual changes.

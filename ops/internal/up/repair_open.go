@@ -5,7 +5,7 @@ import (
 
 	"github.com/pulumi/pulumi/sdk/v3/go/common/resource"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
 	"weir/ops/internal/app"
 	"weir/ops/internal/drive"
 )
@@ -36,9 +36,10 @@ func (r *repairRun) openClusterResource(ctx context.Context, s *drive.Stack, rep
 		return err
 	}
 	repair.Cluster, repair.Applied = resource.URN(s.Component().URN), r.applied
-	r.stack = &app.OpenedStack{Stack: s, Config: stack.Config{RequireConfirmation: r.cluster.RequireConfirmation}}
+	r.stack = &app.OpenedStack{Stack: s, Config: config.Config{RequireConfirmation: r.cluster.RequireConfirmation}}
 	for _, m := range r.cluster.Machines {
-		r.stack.Config.Machines = append(r.stack.Config.Machines, stack.Machine{Name: m.Name, Container: m.Host.Container})
+		r.stack.Config.Machines = append(r.stack.Config.Machines,
+			config.Machine{Name: m.Name, Container: m.Host.Container})
 	}
 	return nil
 }

@@ -10,7 +10,9 @@ import (
 	"slices"
 	"time"
 
-	"weir/infra/stack"
+	"weir/infra/stack/catalog"
+	"weir/infra/stack/containers"
+	"weir/infra/stack/program"
 	"weir/ops/internal/app"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/drive/event"
@@ -90,7 +92,7 @@ func (r *run) declared() inventory.Cluster {
 	if r.ofProgram() {
 		return r.cluster
 	}
-	return r.stack.Config.Inventory(r.stack.Project.Root)
+	return catalog.Inventory(r.stack.Config, r.stack.Project.Root)
 }
 
 // runSteps runs steps in order, until one fails.
@@ -107,7 +109,7 @@ func runSteps(ctx context.Context, steps ...func(context.Context) error) error {
 func (r *run) planChanges(ctx context.Context) error {
 	defer r.progress.StartHeartbeat("checking the machines")()
 	if r.stack.Config.ContainerCount() > 0 {
-		go stack.PrepareImage(ctx, r.Console.Note) // only a prefetch; creating the first machine reports any error
+		go containers.PrepareImage(ctx, r.Console.Note) // only a prefetch; creating the first machine reports any error
 	}
 	watch, checked := r.beginPreflight(ctx, r.stack, "was not started")
 	var failed error
@@ -176,7 +178,7 @@ func (r *run) software() (store *release.Store, locks []release.Lock, err error)
 	if err != nil {
 		return nil, nil, err
 	}
-	locks, err = r.stack.Config.Releases()
+	locks, err = catalog.Releases(r.stack.Config)
 	locks = slices.DeleteFunc(locks, func(l release.Lock) bool { return !r.planned.Installs(l.Name, l.Version) })
 	return &release.Store{Dir: dir, Sources: release.DefaultSources()}, locks, err
 }
@@ -248,7 +250,7 @@ func (r *run) diskStatus(ctx context.Context) *status.Status {
 	}
 	cluster := r.cluster
 	if !r.ofProgram() {
-		cluster = config.Inventory(r.stack.Project.Root)
+		cluster = catalog.Inventory(config, r.stack.Project.Root)
 	}
 	session, err := opsconn.Open(ctx, cluster, r.Connection())
 	if err != nil {
@@ -301,7 +303,8 @@ func (r *run) recordIsStale(ctx context.Context) bool {
 	}
 	edits, _ := r.stack.UnappliedEdits(ctx, r.stack.Config) // the plan has read the same file and state
 	partly, _ := r.stack.PartlyApplied(ctx)
-	return !r.stack.HasRecord() || r.stack.State().Output(stack.ListOutput) == nil || len(edits) > 0 || partly || r.newTopicIDs
+	return !r.stack.HasRecord() || r.stack.State().Output(program.ListOutput) == nil ||
+		len(edits) > 0 || partly || r.newTopicIDs
 }
 
 func (r *run) summarize() {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/infra/stack"
+	"weir/infra/stack/containers"
 	"weir/ops/internal/app"
 	"weir/ops/internal/draft"
 	"weir/ops/internal/drive"
@@ -92,7 +92,7 @@ to finalize the upgrade.`,
 				return err
 			}
 			if claim {
-				if err := stack.Claim(c.Context(), s.Project.Root, s.Config.Name); err != nil {
+				if err := containers.Claim(c.Context(), s.Project.Root, s.Config.Name); err != nil {
 					return err
 				}
 			}

@@ -6,7 +6,7 @@ import (
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
-	"weir/infra/internal/unknown"
+	"weir/infra/stack/unknown"
 )
 
 // WithUnknowns turns the placeholders of a component resource back into unknown values, before the engine diffs and

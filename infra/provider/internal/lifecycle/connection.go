@@ -1,7 +1,7 @@
 package lifecycle
 
 import (
-	"weir/infra/internal/carry"
+	"weir/infra/stack/carry"
 	"weir/provision/remote"
 )
 

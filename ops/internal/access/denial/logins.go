@@ -63,9 +63,9 @@ func (l FailedLogin) skippedSASL() bool {
 // checkDuration is the time within which ops verify makes its attempts on a broker.
 const checkDuration = 16 * time.Second
 
-// WithoutChecks removes from one broker's failed logins those that ops verify provokes. Only that check fails handshakes
-// both on brokersPort, which no client uses, and on clientsPort, which no broker uses, from one address and at the same
-// time. Kafka 3 also logs that the check omits SASL.
+// WithoutChecks removes from one broker's failed logins those that ops verify provokes. Only that check fails
+// handshakes both on brokersPort, which no client uses, and on clientsPort, which no broker uses, from one address and
+// at the same time. Kafka 3 also logs that the check omits SASL.
 func WithoutChecks(all []FailedLogin, brokersPort, clientsPort int) []FailedLogin {
 	together := func(a, b FailedLogin) bool {
 		return a.Address == b.Address && a.Last.Sub(b.Last).Abs() <= checkDuration

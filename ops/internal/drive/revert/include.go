@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"weir/infra/stack"
+	"weir/infra/stack/include"
 )
 
 // includeKey is the path of the list of included files. ops records their entries instead, so only an update by the
@@ -14,7 +14,7 @@ const includeKey = "include"
 
 // parseIncluding flattens the configuration in a stack file and its included files, and returns the names of those.
 func parseIncluding(text []byte, read func(name string) ([]byte, error)) (s settings, names []string, err error) {
-	text, files, err := stack.Flatten(text, read)
+	text, files, err := include.Flatten(text, read)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -39,7 +39,7 @@ func (r *repository) reader(ctx context.Context, commit string) func(name string
 // WithIncluded returns a configuration from the history with the entries of its included files, which it reads from a commit.
 func WithIncluded(ctx context.Context, root, commit string, config []byte) ([]byte, error) {
 	repo := &repository{dir: root, root: root}
-	text, files, err := stack.Flatten(fmt.Appendf(nil, `{"config": %s}`, config), repo.reader(ctx, commit))
+	text, files, err := include.Flatten(fmt.Appendf(nil, `{"config": %s}`, config), repo.reader(ctx, commit))
 	if err != nil || len(files) == 0 {
 		return config, err
 	}

@@ -17,7 +17,7 @@ import (
 	"strings"
 	"time"
 
-	"weir/infra/stack"
+	"weir/infra/stack/include"
 )
 
 // Update is an entry in a stack's history.
@@ -69,7 +69,7 @@ func Find(ctx context.Context, root, file string, history func() ([]Update, erro
 	text, err := os.ReadFile(file)
 	if err == nil {
 		repo.root = root
-		c.file, repo.included, err = parseIncluding(text, stack.FilesIn(root))
+		c.file, repo.included, err = parseIncluding(text, include.Dir(root))
 	}
 	if err != nil {
 		return nil, err

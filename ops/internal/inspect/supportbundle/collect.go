@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"weir/infra/stack"
+	"weir/infra/stack/include"
 	"weir/ops/internal/inspect/runs"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify"
@@ -119,7 +119,7 @@ func (s Source) stackFile(a *Archive) error {
 		return nil
 	}
 	errs := []error{a.Add("stack.yaml", withoutSecure(string(text)))}
-	_, included, err := stack.Flatten(text, stack.FilesIn(filepath.Dir(s.StackFile)))
+	_, included, err := include.Flatten(text, include.Dir(filepath.Dir(s.StackFile)))
 	if err != nil {
 		a.RecordMissing("included files", err)
 	}

@@ -17,7 +17,9 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/infra/stack"
+	"weir/infra/stack/catalog"
+	"weir/infra/stack/config"
+	"weir/infra/stack/parse"
 	"weir/ops/internal/stacks/client"
 	"weir/provision/fleet/rollout"
 	"weir/provision/kafka"
@@ -89,12 +91,12 @@ func require(t *testing.T, err error) {
 func (n neighbors) declare(t *testing.T, sections string) {
 	t.Helper()
 	ctx := t.Context()
-	c, err := stack.ParseFile(stack.Source{Stack: "prod", Root: n.dir, Home: n.dir}, []byte(securedStack+sections))
+	c, err := parse.File(config.Source{Stack: "prod", Root: n.dir, Home: n.dir}, []byte(securedStack+sections))
 	require(t, err)
 	for _, topic := range c.Topics {
 		require(t, n.Admin.Create(ctx, kafka.Topic{Name: topic.Name, Partitions: topic.Partitions, ReplicationFactor: topic.ReplicationFactor, Config: topic.Config}))
 	}
-	for _, u := range c.Inventory(n.dir).Users {
+	for _, u := range catalog.Inventory(c, n.dir).Users {
 		login := adminapi.Login{User: u.Name, Password: access.NewPassword(), Mechanism: access.SCRAM512, Authority: n.CA}
 		require(t, n.Admin.ChangeRules(ctx, access.Principal(u.Name), access.Batch{ACLs: u.ACLs}))
 		require(t, n.Admin.SetPassword(ctx, u.Name, access.Password{Mechanism: login.Mechanism, Text: login.Password}))

@@ -9,7 +9,12 @@ import (
 	"io/fs"
 	"path/filepath"
 
-	"weir/infra/stack"
+	"weir/infra/stack/catalog"
+	"weir/infra/stack/config"
+	"weir/infra/stack/include"
+	"weir/infra/stack/parse"
+	"weir/infra/stack/review"
+	"weir/infra/stack/stackfile"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/ui/table"
@@ -34,7 +39,7 @@ type Document struct {
 	// Commit is the commit that against refers to.
 	Commit string `json:"commit,omitempty"`
 	// Summary describes the changes since the commit. It is omitted without --against, and after an error.
-	Summary *stack.Summary `json:"summary,omitempty"`
+	Summary *review.Summary `json:"summary,omitempty"`
 }
 
 // NeedingReview returns the number of changes that are not known to be harmless.
@@ -81,14 +86,14 @@ func Run(ctx context.Context, p drive.Project, name, against string) (Document, 
 		return d, exit.Usage(hint.Wrap(fmt.Errorf("the project's Pulumi program declares stack %s", name),
 			"to check the program and see its changes, run pulumi preview --diff"))
 	}
-	read := func(file string) ([]byte, error) { return stack.ReadFile(filepath.Join(p.Root, file)) }
-	now, err := load(p, name, read, stack.FilesIn(p.Root))
+	read := func(file string) ([]byte, error) { return stackfile.Read(filepath.Join(p.Root, file)) }
+	now, err := load(p, name, read, include.Dir(p.Root))
 	if errors.Is(err, fs.ErrNotExist) {
 		others, _ := p.Declared(name)
 		return d, exit.Usage(hint.Wrap(fmt.Errorf("stack %s has no stack file (%s)%s", name, file, others), "select a stack with --stack"))
 	}
 	if err == nil {
-		err = stack.Located(now.File, now.Config.Unsafe()).Err()
+		err = stackfile.Located(now.File, catalog.Unsafe(now.Config)).Err()
 	}
 	if invalid, ok := errors.AsType[*problem.Error](err); ok {
 		d.Problems = problems(file, invalid.Problems)
@@ -96,7 +101,7 @@ func Run(ctx context.Context, p drive.Project, name, against string) (Document, 
 	if err != nil {
 		return d, exit.Usage(fmt.Errorf("%s: %w", file, err))
 	}
-	d.Valid, d.Warnings = true, problems(file, stack.Located(now.File, now.Config.Warnings()))
+	d.Valid, d.Warnings = true, problems(file, stackfile.Located(now.File, catalog.Warnings(now.Config)))
 	if against == "" {
 		return d, nil
 	}
@@ -110,20 +115,23 @@ func declaredByProgram(p drive.Project, name string) bool {
 	if err != nil || !p.HasOwnProgram() {
 		return false // Run reports an unreadable file
 	}
-	_, declared, err := stack.Besides(text)
+	_, declared, err := stackfile.WithoutCluster(text)
 	return err == nil && !declared
 }
 
 // load parses a stack file from the project's files. Unlike its included files, it may be a symbolic link.
-func load(p drive.Project, name string, read, included func(file string) ([]byte, error)) (r stack.Revision, err error) {
+func load(
+	p drive.Project, name string, read, included func(file string) ([]byte, error),
+) (r review.Revision, err error) {
 	if r.File, err = read(filepath.Base(p.StackFile(name))); err != nil {
-		return stack.Revision{}, err
+		return review.Revision{}, err
 	}
-	r.Config, err = stack.ParseFile(stack.Source{Stack: name, Root: p.Root, Home: "~", Offline: true, ReadIncluded: included}, r.File)
+	src := config.Source{Stack: name, Root: p.Root, Home: "~", Offline: true, ReadIncluded: included}
+	r.Config, err = parse.File(src, r.File)
 	return r, err
 }
 
-func (d *Document) compare(ctx context.Context, p drive.Project, now stack.Revision) error {
+func (d *Document) compare(ctx context.Context, p drive.Project, now review.Revision) error {
 	ctx, cancel := context.WithTimeout(ctx, gitTimeout)
 	defer cancel()
 	base, err := openCommit(ctx, p.Root, d.Against)
@@ -142,11 +150,11 @@ func (d *Document) compare(ctx context.Context, p drive.Project, now stack.Revis
 	case base.failure != nil:
 		return base.failure
 	case isInvalid: // not an error, because the change may be the one that fixes the file
-		d.Summary = new(stack.Incomparable(file, "the old version is invalid, so nothing was compared: "+invalid.Problems[0].String()))
+		d.Summary = new(review.Incomparable(file, "the old version is invalid, so nothing was compared: "+invalid.Problems[0].String()))
 	case err != nil:
-		d.Summary = new(stack.Incomparable(file, "the commit does not have this file, so nothing was compared; it declares a new cluster, or was moved"))
+		d.Summary = new(review.Incomparable(file, "the commit does not have this file, so nothing was compared; it declares a new cluster, or was moved"))
 	default:
-		d.Summary = new(stack.Compare(was, now, touched))
+		d.Summary = new(review.Compare(was, now, touched))
 	}
 	return nil
 }

@@ -6,7 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
+	"weir/infra/stack/review"
 	"weir/ops/internal/ui/markdown"
 	"weir/ops/internal/ui/table"
 	"weir/provision/message/phrase"
@@ -22,20 +23,22 @@ type section struct {
 }
 
 // sections returns the headings that have entries, the most serious first.
-func sections(s stack.Summary) (all []section) {
+func sections(s review.Summary) (all []section) {
 	for _, heading := range []struct {
 		title    string
-		includes func(d stack.Difference) bool
+		includes func(d review.Difference) bool
 		first    []string
 	}{
-		{"Unknown effect", func(d stack.Difference) bool { return d.Unknown }, nil},
-		{"Refused on a running cluster", func(d stack.Difference) bool { return d.Effect == stack.Refused }, nil},
-		{"Can delete or expire data", func(d stack.Difference) bool { return !d.Unknown && d.Data }, nil},
-		{"Access", func(d stack.Difference) bool { return !d.Unknown && d.Access }, nil},
-		{"Restarts", func(d stack.Difference) bool { return d.Effect != "unknown" && d.Restarts }, serviceLines(s)},
-		{"Other changes", func(d stack.Difference) bool { return !d.NeedsReview() && !d.Restarts }, nil},
+		{"Unknown effect", func(d review.Difference) bool { return d.Unknown }, nil},
+		{"Refused on a running cluster", func(d review.Difference) bool { return d.Effect == config.Refused }, nil},
+		{"Can delete or expire data", func(d review.Difference) bool { return !d.Unknown && d.Data }, nil},
+		{"Access", func(d review.Difference) bool { return !d.Unknown && d.Access }, nil},
+		{"Restarts", func(d review.Difference) bool { return d.Effect != "unknown" && d.Restarts }, serviceLines(s)},
+		{"Other changes", func(d review.Difference) bool { return !d.NeedsReview() && !d.Restarts }, nil},
 	} {
-		included := slices.DeleteFunc(slices.Clone(s.Differences), func(d stack.Difference) bool { return !heading.includes(d) })
+		included := slices.DeleteFunc(slices.Clone(s.Differences), func(d review.Difference) bool {
+			return !heading.includes(d)
+		})
 		if lines := append(heading.first, differenceLines(included)...); len(lines) > 0 {
 			all = append(all, section{heading.title, lines})
 		}
@@ -43,7 +46,7 @@ func sections(s stack.Summary) (all []section) {
 	return all
 }
 
-func serviceLines(s stack.Summary) (lines []string) {
+func serviceLines(s review.Summary) (lines []string) {
 	for _, v := range s.Services {
 		lines = append(lines, fmt.Sprintf("%s %s on %s", v.Action, v.Unit, strings.Join(v.Machines, ", ")))
 		for _, step := range v.Pacing {
@@ -54,7 +57,7 @@ func serviceLines(s stack.Summary) (lines []string) {
 }
 
 // differenceLines returns a line for each difference. Consecutive differences that share a note are followed by it once.
-func differenceLines(all []stack.Difference) (lines []string) {
+func differenceLines(all []review.Difference) (lines []string) {
 	for i, d := range all {
 		line := d.Action + " " + table.Clean(d.Key)
 		switch {

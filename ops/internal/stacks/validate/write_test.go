@@ -5,13 +5,15 @@ import (
 	"strings"
 	"testing"
 
-	"weir/infra/stack"
+	"weir/infra/stack/review"
 	"weir/ops/internal/ui/table"
 )
 
 func TestMarkdown_KeepsTextFromTheFileInCodeBlocks(t *testing.T) {
 	const text = "x\n```\n# <b>@all</b>\x1b[2J"
-	d := Document{Stack: "prod", Summary: &stack.Summary{Differences: []stack.Difference{{Key: text, Action: "change", To: text, Note: text}}}}
+	d := Document{Stack: "prod", Summary: &review.Summary{
+		Differences: []review.Difference{{Key: text, Action: "change", To: text, Note: text}},
+	}}
 	got := Markdown(d)
 	_, rest, _ := strings.Cut(got, "````text\n")
 	if block, _, closed := strings.Cut(rest, "\n````\n"); !closed || strings.Count(block, "@all") != strings.Count(got, "@all") {
@@ -24,7 +26,7 @@ func TestMarkdown_KeepsTextFromTheFileInCodeBlocks(t *testing.T) {
 
 func TestText_ShowsWholeValues(t *testing.T) {
 	long := strings.Repeat("shop.orders,", 100) + "bank.cards"
-	d := Document{Stack: "prod", Summary: &stack.Summary{Differences: []stack.Difference{
+	d := Document{Stack: "prod", Summary: &review.Summary{Differences: []review.Difference{
 		{Key: "huge", Action: "add", To: strings.Repeat("x", 100_000), Access: true}, {Key: "topics", Action: "add", To: long, Access: true},
 	}}}
 	if got := Text(d, table.Style{}); !strings.Contains(got, long) || !strings.Contains(got, d.Summary.Differences[0].To) {
@@ -36,9 +38,9 @@ func TestText_ShowsWholeValues(t *testing.T) {
 }
 
 func TestMarkdown_LongSectionHidesNoOther(t *testing.T) {
-	s := stack.Summary{Differences: []stack.Difference{{Key: "users.shop", Action: "add", Access: true}}}
+	s := review.Summary{Differences: []review.Difference{{Key: "users.shop", Action: "add", Access: true}}}
 	for i := range 10_000 {
-		s.Differences = append(s.Differences, stack.Difference{Key: fmt.Sprintf("topics[t%d]", i), Action: "remove", Data: true})
+		s.Differences = append(s.Differences, review.Difference{Key: fmt.Sprintf("topics[t%d]", i), Action: "remove", Data: true})
 	}
 	const gitHubLimit = 65_536
 	if got := Markdown(Document{Stack: "prod", Summary: &s}); len(got) > gitHubLimit || !strings.Contains(got, "lines omitted") || !strings.Contains(got, "add users.shop") {

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"regexp"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
 	"weir/ops/internal/drive/state"
 	"weir/provision/kafka/access"
 	"weir/provision/message/hint"
@@ -36,7 +36,7 @@ func readApplication(name, file string, s state.State) (*model, error) {
 	m.files = []string{file}
 	m.Topics = nil
 	m.Connect = nil
-	m.Users = map[string]stack.User{}
+	m.Users = map[string]config.User{}
 	m.differs("has weir's default broker settings, because the stack declares no cluster")
 	for _, r := range resources {
 		if r.ClusterID() != resources[0].ClusterID() {
@@ -58,8 +58,8 @@ func readApplication(name, file string, s state.State) (*model, error) {
 }
 
 func (m *model) addTopic(in clientInputs) {
-	t := stack.Topic{Name: in.Name, Partitions: in.Partitions, ReplicationFactor: in.ReplicationFactor}
-	t.Config = stack.Settings{}
+	t := config.Topic{Name: in.Name, Partitions: in.Partitions, ReplicationFactor: in.ReplicationFactor}
+	t.Config = config.Settings{}
 	for key, value := range in.Config {
 		if text, plain := value.(string); plain {
 			t.Config[key] = text
@@ -95,7 +95,7 @@ func (m *model) addUser(in clientInputs) {
 	u.Read = append(u.Read, granted.Read...)
 	u.Groups = append(u.Groups, granted.Groups...)
 	for _, rules := range granted.Rules {
-		u.ACLs = append(u.ACLs, stack.ACL(rules))
+		u.ACLs = append(u.ACLs, config.ACL(rules))
 	}
 	if len(in.Quotas) > 0 {
 		u.Quotas = in.Quotas

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"weir/infra/stack"
+	"weir/infra/stack/component/users"
 	"weir/ops/internal/stacks/client"
 	"weir/provision/inventory"
 	"weir/provision/remote/timeout"
@@ -34,7 +34,7 @@ func networkBootstrap(c inventory.Cluster) []string {
 }
 
 // writeClientFiles also fills in the connection details.
-func (c *cluster) writeClientFiles(logins map[string]stack.Login) error {
+func (c *cluster) writeClientFiles(logins map[string]users.Login) error {
 	addresses, tls := bootstrap(c.inventory), c.inventory.Kafka.TLS
 	c.Bootstrap, c.Properties, c.Passwords = strings.Join(addresses, ","), filepath.Join(c.Dir, "client.properties"), map[string]string{}
 	properties := "bootstrap.servers=" + c.Bootstrap + "\nisolation.level=read_committed\n"

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"weir/infra/stack"
+	"weir/infra/stack/containers"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/opsconn"
 	"weir/ops/internal/subnet"
@@ -29,7 +30,7 @@ type cluster struct {
 	// session is opened for the first topic.
 	session *opsconn.Session
 	// end gives up the cluster, whose lease is nil if its start failed early.
-	end func(context.Context, *stack.Lease) error
+	end func(context.Context, *containers.Lease) error
 }
 
 // setup holds everything that a start needs.
@@ -70,7 +71,7 @@ func start(ctx context.Context, o keeper.Options, routes func() (subnet.Routing,
 }
 
 func (c *cluster) reuseIfPossible(ctx context.Context, s setup) error {
-	engine, err := stack.DescribeEngine(ctx)
+	engine, err := containers.DescribeEngine(ctx)
 	if err != nil {
 		return err
 	}
@@ -86,13 +87,13 @@ func (c *cluster) launchPrivate(ctx context.Context, s setup) error {
 	if err != nil {
 		return err
 	}
-	c.end = func(ctx context.Context, lease *stack.Lease) (err error) {
+	c.end = func(ctx context.Context, lease *containers.Lease) (err error) {
 		if lease != nil {
 			err = lease.Release(ctx)
 		}
 		return errors.Join(err, removeDirectory(dir))
 	}
-	if err = c.lease(ctx, s, stack.LeaseSpec{Project: dir.Name()}); err == nil {
+	if err = c.lease(ctx, s, containers.LeaseSpec{Project: dir.Name()}); err == nil {
 		err = c.install(ctx, s)
 	}
 	if err != nil {
@@ -102,7 +103,7 @@ func (c *cluster) launchPrivate(ctx context.Context, s setup) error {
 }
 
 // lease reserves a slot for the project in spec.
-func (c *cluster) lease(ctx context.Context, s setup, spec stack.LeaseSpec) error {
+func (c *cluster) lease(ctx context.Context, s setup, spec containers.LeaseSpec) error {
 	go s.fetch() // the first lease has to build the image
 	reserved, err := reserve(ctx, s, spec)
 	if err != nil {
@@ -148,7 +149,7 @@ func (c *cluster) remove(ctx context.Context) error {
 }
 
 func (c *cluster) connect(ctx context.Context) (*opsconn.Session, error) {
-	return opsconn.Open(ctx, c.inventory, opsconn.Options{Container: stack.ContainerState})
+	return opsconn.Open(ctx, c.inventory, opsconn.Options{Container: containers.State})
 }
 
 func (c *cluster) create(ctx context.Context, o setup) error {

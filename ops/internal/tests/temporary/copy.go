@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
 	"weir/ops/internal/tests/keeper"
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
@@ -133,7 +133,7 @@ func fits(d *declaration, scope configdef.Scope, key, value string) bool {
 }
 
 // lowerMinISR lets a topic with several replicas lose one, and reports whether it changed the setting.
-func lowerMinISR(settings stack.Settings, replicas int) bool {
+func lowerMinISR(settings config.Settings, replicas int) bool {
 	now, _ := strconv.Atoi(strings.TrimSpace(settings[kafka.MinISRKey]))
 	limit := max(1, replicas-1)
 	if now > limit {
@@ -166,7 +166,7 @@ func (m *model) copyTopics(d *declaration) {
 
 // copyUsers treats the tests as a client on a host that every ACL allows.
 func (m *model) copyUsers(d *declaration) {
-	d.Users = map[string]stack.User{}
+	d.Users = map[string]config.User{}
 	for name, u := range m.Users {
 		if cmp.Or(u.Authentication, access.SCRAM) != access.SCRAM || len(m.Kafka.Listeners) > 0 {
 			m.differs("uses SCRAM passwords for", name)

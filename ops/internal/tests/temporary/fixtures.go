@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
 	"weir/provision/kafka/data/internaltopic"
 )
 
@@ -23,11 +23,11 @@ func (d *declaration) addFixturesUser() {
 func (m *model) addNamedTopics(d *declaration) {
 	for _, user := range slices.Sorted(maps.Keys(m.Users)) {
 		for _, name := range namedTopics(m.Users[user]) {
-			collides := func(t stack.Topic) bool {
+			collides := func(t config.Topic) bool {
 				return strings.ReplaceAll(t.Name, ".", "_") == strings.ReplaceAll(name, ".", "_")
 			}
 			if !slices.ContainsFunc(d.Topics, collides) {
-				d.Topics = append(d.Topics, stack.Topic{Name: name})
+				d.Topics = append(d.Topics, config.Topic{Name: name})
 				m.differs("adds the undeclared topics", name)
 			}
 		}
@@ -35,7 +35,7 @@ func (m *model) addNamedTopics(d *declaration) {
 }
 
 // namedTopics omits patterns, and the topics that Kafka or the application creates.
-func namedTopics(u stack.User) []string {
+func namedTopics(u config.User) []string {
 	named := slices.Concat(u.Read, u.Write)
 	var created []string
 	for _, acl := range u.ACLs {

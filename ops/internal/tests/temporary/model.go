@@ -9,7 +9,10 @@ import (
 	"path/filepath"
 	"strings"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
+	"weir/infra/stack/include"
+	"weir/infra/stack/parse"
+	"weir/infra/stack/stackfile"
 	"weir/ops/internal/app"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/tests/keeper"
@@ -20,7 +23,7 @@ import (
 
 // model is the declaration that a test cluster copies. It is parsed offline, so no secret is resolved and no command runs.
 type model struct {
-	stack.Config
+	config.Config
 	// name is for messages, and files lists the paths that were read.
 	name  string
 	files []string
@@ -56,16 +59,17 @@ func readStack(ctx context.Context, like string) (*model, error) {
 		}
 		file, name = p.StackFile(like), like
 	}
-	text, err := stack.ReadFile(file)
+	text, err := stackfile.Read(file)
 	if err != nil {
 		return nil, hint.Wrap(fmt.Errorf("cannot read stack %s: %w", name, err), "pass the NAME of a file Pulumi.NAME.yaml in this project, or its path")
 	}
-	if _, declared, err := stack.Besides(text); !declared && err == nil {
+	if _, declared, err := stackfile.WithoutCluster(text); !declared && err == nil {
 		return nil, hint.Wrap(fmt.Errorf("%s declares no cluster", file),
 			"for a team's file, use --include; for a Pulumi program, run pulumi up, and pass the stack's name")
 	}
 	m := &model{name: "stack " + name, files: []string{file}}
-	if m.Config, err = stack.ParseFile(stack.Source{Stack: name, Root: filepath.Dir(file), Home: "~", Offline: true}, text); err != nil {
+	src := config.Source{Stack: name, Root: filepath.Dir(file), Home: "~", Offline: true}
+	if m.Config, err = parse.File(src, text); err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	} else if m.Kafka == nil {
 		return nil, fmt.Errorf("%s has no kafka section", file)
@@ -80,7 +84,7 @@ func readStack(ctx context.Context, like string) (*model, error) {
 // It returns nil if the stack has no such resource, or if its file declares a cluster.
 func readClusterResource(ctx context.Context, p drive.Project, name string) (*model, error) {
 	text, _ := p.ReadStackFile(name) // a program's stack needs no file
-	if _, declared, _ := stack.Besides(text); declared || !p.HasOwnProgram() {
+	if _, declared, _ := stackfile.WithoutCluster(text); declared || !p.HasOwnProgram() {
 		return nil, nil
 	}
 	s, err := drive.New(p, name, nil, func(string) {})
@@ -95,7 +99,7 @@ func readClusterResource(ctx context.Context, p drive.Project, name string) (*mo
 	if component == nil {
 		return readApplication(name, s.Store.StateFile(), s.State())
 	}
-	config, err := s.ComponentConfig(ctx, stack.Source{Stack: name, Root: p.Root, Home: "~", Offline: true})
+	config, err := s.ComponentConfig(ctx, config.Source{Stack: name, Root: p.Root, Home: "~", Offline: true})
 	if err != nil {
 		return nil, err
 	}
@@ -108,29 +112,29 @@ func readClusterResource(ctx context.Context, p drive.Project, name string) (*mo
 // readTeamFiles parses the files as part of a stack that supports everything that they can declare.
 func readTeamFiles(files []string) (*model, error) {
 	const provider = "https://login.invalid"
-	host := declaration{brokers: maxBrokers, Config: stack.Config{Connect: &stack.Connect{}, Kafka: &stack.Kafka{
-		Version: kafka.Newest, Mode: string(kafka.KRaft), TLS: &stack.TLS{},
-		Security: &stack.Security{OAuth: &stack.OAuth{Issuer: provider, JWKSURL: provider + "/keys", Audience: "kafka"}},
+	host := declaration{brokers: maxBrokers, Config: config.Config{Connect: &config.Connect{}, Kafka: &config.Kafka{
+		Version: kafka.Newest, Mode: string(kafka.KRaft), TLS: &config.TLS{},
+		Security: &config.Security{OAuth: &config.OAuth{Issuer: provider, JWKSURL: provider + "/keys", Audience: "kafka"}},
 	}}}
 	text, err := host.file(slot{subnet: netip.MustParsePrefix("10.0.0.0/24")})
 	paths := map[string]string{}
 	for _, file := range files {
-		name, _ := stack.IncludedName(file)
+		name, _ := include.CleanName(file)
 		name = cmp.Or(name, strings.TrimLeft(filepath.Clean(file), "./")) // a stack cannot include a file outside its project
 		if paths[name] = file; err == nil {
-			text, err = stack.WithInclude(text, name)
+			text, err = stackfile.WithInclude(text, name)
 		}
 	}
 	if err != nil {
 		return nil, err
 	}
 	m := &model{name: strings.Join(files, " and "), files: files, partial: true}
-	m.Config, err = stack.ParseFile(stack.Source{Stack: "test", Offline: true, ReadIncluded: func(name string) ([]byte, error) {
+	m.Config, err = parse.File(config.Source{Stack: "test", Offline: true, ReadIncluded: func(name string) ([]byte, error) {
 		path, err := filepath.EvalSymlinks(paths[name])
 		if err != nil {
 			return nil, err
 		}
-		return stack.FilesIn(filepath.Dir(path))(filepath.Base(path))
+		return include.Dir(filepath.Dir(path))(filepath.Base(path))
 	}}, text)
 	if invalid, is := errors.AsType[*problem.Error](err); is {
 		for i, p := range invalid.Problems {

@@ -8,7 +8,8 @@ import (
 	"maps"
 	"slices"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
+	"weir/infra/stack/stackfile"
 	"weir/ops/internal/subnet"
 	"weir/ops/internal/tests/keeper"
 	"weir/provision/kafka"
@@ -22,7 +23,7 @@ const maxBrokers = 9
 
 // declaration describes a test cluster, apart from its addresses.
 type declaration struct {
-	stack.Config
+	config.Config
 	brokers int
 	// user is the user whose credentials the tests get, and sources lists the files that were copied.
 	user    string
@@ -47,16 +48,16 @@ func declare(ctx context.Context, o keeper.Options) (d declaration, err error) {
 	if model != nil {
 		err = model.copyTo(&d, o)
 	} else if o.User != "" {
-		d.Users = map[string]stack.User{o.User: administrator()}
+		d.Users = map[string]config.User{o.User: administrator()}
 	}
 	if err == nil && d.user != "" && o.ZooKeeper {
 		err = hint.Wrap(errors.New("a test cluster with users requires KRaft mode"), "omit --zookeeper")
 	}
 	if d.user != "" {
-		d.Kafka.Security = &stack.Security{}
+		d.Kafka.Security = &config.Security{}
 	}
 	if d.user != "" || o.TLS {
-		d.Kafka.TLS = &stack.TLS{}
+		d.Kafka.TLS = &config.TLS{}
 	}
 	maps.Copy(d.Kafka.Config, o.Config)
 	noteMisspellings(o)
@@ -116,21 +117,27 @@ func small(o keeper.Options) declaration {
 		java += " -XX:SharedArchiveFile=/var/cache/weir/" + archive
 	}
 	d.Verify = new(false) // only the Pulumi CLI would run that phase
-	d.Kafka = &stack.Kafka{Version: o.Version, Mode: string(kafka.KRaft), Receipt: new(false), Heap: "384m", JVMOptions: java, Config: stack.Settings{
+	d.Kafka = &config.Kafka{
+		Version: o.Version, Mode: string(kafka.KRaft), Receipt: new(false), Heap: "384m", JVMOptions: java,
+	}
+	d.Kafka.Config = config.Settings{
 		"auto.create.topics.enable": "true", "group.initial.rebalance.delay.ms": "0", "log.cleaner.dedupe.buffer.size": "4194304",
 		"offsets.topic.num.partitions": "3", "transaction.state.log.num.partitions": "3", "share.coordinator.state.topic.num.partitions": "3",
 		"controller.quorum.append.linger.ms": "0",
-	}}
+	}
 	maps.DeleteFunc(d.Kafka.Config, func(key, _ string) bool { return !configdef.Of(o.Version).Defines(configdef.Broker, key) })
 	if o.ZooKeeper {
-		d.Kafka.Mode, d.ZooKeeper = string(kafka.ZooKeeper), &stack.ZooKeeper{Heap: "128m", JVMOptions: java}
+		d.Kafka.Mode, d.ZooKeeper = string(kafka.ZooKeeper), &config.ZooKeeper{Heap: "128m", JVMOptions: java}
 	}
 	return d
 }
 
-func administrator() stack.User {
+func administrator() config.User {
 	all, every := []string{"All"}, []string{"*"}
-	return stack.User{ACLs: []stack.ACL{{Allow: all, Topics: every}, {Allow: all, Groups: every}, {Allow: all, TransactionalIDs: every}, {Allow: all, Cluster: true}}}
+	return config.User{ACLs: []config.ACL{
+		{Allow: all, Topics: every}, {Allow: all, Groups: every},
+		{Allow: all, TransactionalIDs: every}, {Allow: all, Cluster: true},
+	}}
 }
 
 // file returns the stack file for the cluster in a slot.
@@ -141,9 +148,11 @@ func (d declaration) file(s slot) ([]byte, error) {
 	}
 	if s.basePort != 0 {
 		d.Kafka = new(*d.Kafka)
-		d.Kafka.ExternalListeners = []stack.ExternalListener{{Name: "LOCAL", Port: stack.PublishedListener, Protocol: d.protocol()}}
+		d.Kafka.ExternalListeners = []config.ExternalListener{
+			{Name: "LOCAL", Port: config.PublishedListener, Protocol: d.protocol()},
+		}
 	}
-	sections, err := d.Sections()
+	sections, err := stackfile.Sections(d.Config)
 	return append(text, sections...), err
 }
 

@@ -7,14 +7,16 @@ import (
 	"strings"
 	"testing"
 
-	"weir/infra/stack"
+	"weir/infra/stack/catalog"
+	"weir/infra/stack/config"
+	"weir/infra/stack/parse"
 	"weir/ops/internal/tests/keeper"
 	"weir/provision/kafka"
 	"weir/testenv/golden"
 )
 
 // generate returns a test cluster's config, and its stack file with the notes as comments.
-func generate(t *testing.T, o keeper.Options, basePort int) (stack.Config, string) {
+func generate(t *testing.T, o keeper.Options, basePort int) (config.Config, string) {
 	t.Helper()
 	notes := ""
 	o.Say = func(line string) { notes += "# " + line + "\n" }
@@ -26,7 +28,7 @@ func generate(t *testing.T, o keeper.Options, basePort int) (stack.Config, strin
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, err := stack.ParseFile(stack.Source{Stack: "test-200", Root: t.TempDir()}, text)
+	c, err := parse.File(config.Source{Stack: "test-200", Root: t.TempDir()}, text)
 	if err != nil {
 		t.Fatalf("%+v: %v\n%s", o, err, text)
 	}
@@ -62,7 +64,7 @@ func TestStackFile_AdvertisesPublishedPorts(t *testing.T) {
 	for protocol, o := range map[string]keeper.Options{"PLAINTEXT": {}, "SSL": {TLS: true}, "SASL_SSL": {User: "shop"}} {
 		o.Brokers = 2
 		c, _ := generate(t, o, 28000)
-		inv := c.Inventory("/project")
+		inv := catalog.Inventory(c, "/project")
 		got := fmt.Sprintln(inv.Machines[1].Host.PublishedPort, bootstrap(inv), inv.PublishedListener().Protocol)
 		if want := "28024 [127.0.0.1:28023 127.0.0.1:28025] " + protocol + "\n"; got != want {
 			t.Errorf("got %q, want %q", got, want)
@@ -72,7 +74,7 @@ func TestStackFile_AdvertisesPublishedPorts(t *testing.T) {
 
 // The parser's fixtures cover every section of a stack file.
 func TestStackFile_ValidForEveryModel(t *testing.T) {
-	files, _ := filepath.Glob("../../../../infra/stack/testdata/config/*.yaml")
+	files, _ := filepath.Glob("../../../../infra/stack/parse/testdata/*.yaml")
 	copied := 0
 	for _, file := range files {
 		m, err := readStack(t.Context(), file)

@@ -9,7 +9,8 @@ import (
 	"os"
 	"syscall"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
+	"weir/infra/stack/containers"
 	"weir/ops/internal/subnet"
 	"weir/provision/message/hint"
 	"weir/provision/release"
@@ -29,14 +30,14 @@ type slot struct {
 	name     string
 	subnet   netip.Prefix
 	basePort int
-	lease    *stack.Lease
+	lease    *containers.Lease
 }
 
 // reserve leases the first free slot for the project in spec, after it has removed the expired clusters.
-func reserve(ctx context.Context, o setup, spec stack.LeaseSpec) (slot, error) {
+func reserve(ctx context.Context, o setup, spec containers.LeaseSpec) (slot, error) {
 	say := o.Say
 	_, reusableErr := List(ctx)
-	removed, sweepErr := stack.SweepLeases(ctx)
+	removed, sweepErr := containers.SweepLeases(ctx)
 	sweepErr = cmp.Or(sweepErr, reusableErr)
 	for _, name := range removed {
 		say("removed cluster " + name + ", which an earlier run had left")
@@ -60,15 +61,16 @@ func reserve(ctx context.Context, o setup, spec stack.LeaseSpec) (slot, error) {
 }
 
 func inUse(err error) bool {
-	return errors.As(err, new(*stack.ForeignError)) || errors.Is(err, errNoSubnet) || errors.Is(err, syscall.EADDRINUSE)
+	return errors.As(err, new(*containers.ForeignError)) || errors.Is(err, errNoSubnet) ||
+		errors.Is(err, syscall.EADDRINUSE)
 }
 
-func (s *slot) occupy(ctx context.Context, r subnet.Routing, spec stack.LeaseSpec, say func(string)) (err error) {
+func (s *slot) occupy(ctx context.Context, r subnet.Routing, spec containers.LeaseSpec, say func(string)) (err error) {
 	if s.subnet, err = r.Free(s.subnet); err != nil {
 		return errNoSubnet
 	}
 	spec.Stack, spec.Subnet = s.name, s.subnet
-	if s.lease, err = stack.AcquireLease(ctx, spec, say); err != nil || s.lease.Routable {
+	if s.lease, err = containers.AcquireLease(ctx, spec, say); err != nil || s.lease.Routable {
 		return err
 	}
 	if err := s.forward(); err != nil {
@@ -81,7 +83,7 @@ func (s *slot) occupy(ctx context.Context, r subnet.Routing, spec stack.LeaseSpe
 func (s slot) reconnectCompose(ctx context.Context, say func(string)) {
 	dir, err := os.Getwd()
 	if err == nil {
-		err = s.lease.Reconnect(ctx, stack.ComposeProjects{Dir: dir, Name: os.Getenv("COMPOSE_PROJECT_NAME"), StackPrefix: namePrefix})
+		err = s.lease.Reconnect(ctx, containers.ComposeProjects{Dir: dir, Name: os.Getenv("COMPOSE_PROJECT_NAME"), StackPrefix: namePrefix})
 	}
 	if err != nil {
 		say("cannot reconnect the Compose containers of an earlier run, so pass --force-recreate to docker compose up: " + err.Error())
@@ -93,7 +95,8 @@ func (s *slot) forward() (err error) {
 	s.basePort, err = subnet.Routing{Publish: true}.BasePort(s.subnet, maxBrokers)
 	for i := 0; i < maxBrokers && err == nil; i++ {
 		address := subnet.Address(s.subnet, i)
-		err = s.lease.Forward(stack.Containers{Subnet: s.subnet.String(), BasePort: s.basePort}.PublishedPort(address), address)
+		published := config.Containers{Subnet: s.subnet.String(), BasePort: s.basePort}.PublishedPort(address)
+		err = s.lease.Forward(published, address)
 	}
 	return err
 }

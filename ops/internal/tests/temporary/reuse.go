@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"weir/infra/stack"
+	"weir/infra/stack/containers"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/tests/keeper"
 	"weir/ops/internal/tests/reset"
@@ -37,7 +37,7 @@ type record struct {
 }
 
 // whyPrivate returns the reason why a cluster cannot be reused, or "".
-func whyPrivate(e stack.Engine, d declaration) string {
+func whyPrivate(e containers.Engine, d declaration) string {
 	if !e.Direct {
 		return "this process has no route to the containers, so their ports have to be forwarded by each run"
 	}
@@ -99,7 +99,7 @@ func (c *cluster) reuse(ctx context.Context, s setup, engine string) error {
 			if err == nil || ctx.Err() != nil {
 				return err
 			}
-			if !errors.Is(err, stack.ErrLeaseEnded) {
+			if !errors.Is(err, containers.ErrLeaseEnded) {
 				s.Say("replacing the reusable cluster: " + err.Error())
 			}
 		}
@@ -116,7 +116,7 @@ func (c *cluster) join(ctx context.Context, dir reusable.Dir, s setup) error {
 	if err := dir.Load(&r); err != nil || r.Baseline == nil {
 		return errors.New("its start was interrupted")
 	}
-	lease, err := stack.JoinLease(ctx, r.Lease, r.Name)
+	lease, err := containers.JoinLease(ctx, r.Lease, r.Name)
 	if err != nil {
 		return err
 	}
@@ -182,7 +182,7 @@ func (c *cluster) hold(ctx context.Context, dir reusable.Dir) error {
 	if err != nil {
 		return err
 	}
-	c.end = func(ctx context.Context, lease *stack.Lease) error {
+	c.end = func(ctx context.Context, lease *containers.Lease) error {
 		if lease != nil {
 			lease.Leave()
 		}
@@ -204,7 +204,7 @@ func (c *cluster) launchReusable(ctx context.Context, s setup, key, engine strin
 		return err
 	}
 	r := record{Engine: engine, Reusable: s.describe()}
-	err = c.lease(ctx, s, stack.LeaseSpec{Project: string(dir), Idle: IdleLimit})
+	err = c.lease(ctx, s, containers.LeaseSpec{Project: string(dir), Idle: IdleLimit})
 	if err == nil {
 		r.Name, r.Lease = c.Name, c.slot.lease.ID()
 		err = dir.Save(r) // the next run can then remove the cluster, even if this one is killed

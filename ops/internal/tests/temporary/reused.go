@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"weir/infra/stack"
+	"weir/infra/stack/containers"
 	"weir/ops/internal/tests/reusable"
 )
 
@@ -73,7 +73,7 @@ func Stop(ctx context.Context) (all []Reusable, err error) {
 }
 
 func visitReusable(ctx context.Context, visit func(reusable.Dir, Reusable) error) error {
-	engine, err := stack.DescribeEngine(ctx)
+	engine, err := containers.DescribeEngine(ctx)
 	if err != nil {
 		return err
 	}
@@ -119,7 +119,7 @@ func removeIfEnded(ctx context.Context, dir reusable.Dir, engine string) error {
 		return nil
 	}
 	unusable := expired || r.Baseline == nil || dir.IsRetired()
-	if unusable || errors.Is(stack.CheckLease(ctx, r.Lease), stack.ErrLeaseEnded) {
+	if unusable || errors.Is(containers.CheckLease(ctx, r.Lease), containers.ErrLeaseEnded) {
 		return removeIfUnused(ctx, dir)
 	}
 	return nil
@@ -133,7 +133,7 @@ func removeIfUnused(ctx context.Context, dir reusable.Dir) error {
 	}
 	var r record
 	if dir.Load(&r) == nil {
-		if err := stack.RemoveLease(ctx, r.Lease); err != nil {
+		if err := containers.RemoveLease(ctx, r.Lease); err != nil {
 			return err
 		}
 	}

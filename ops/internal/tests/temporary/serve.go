@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"weir/infra/stack"
+	"weir/infra/stack/containers"
 	"weir/ops/internal/subnet"
 	"weir/ops/internal/tests/keeper"
 	"weir/ops/internal/tests/reusable"
@@ -111,10 +111,10 @@ func (c *cluster) perform(ctx context.Context, r keeper.Request) (string, error)
 }
 
 func (c *cluster) fault(ctx context.Context, machine, fault string) error {
-	if fault != stack.Heal {
+	if fault != containers.Heal {
 		if err := reusable.Dir(c.Dir).PrepareFault(ctx); err != nil {
 			return err
 		}
 	}
-	return stack.Fault(ctx, c.Name, machine, fault)
+	return containers.Fault(ctx, c.Name, machine, fault)
 }

@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/infra/stack"
+	"weir/infra/stack/config"
 	"weir/jobs/backup/restore"
 	"weir/jobs/backup/store"
 	"weir/ops/internal/app"
@@ -176,7 +176,7 @@ func (a commands) warn(plan []*restore.Topic, shown map[*restore.Topic]int) {
 func (a commands) warnOfCalculators(c inventory.Cluster, plan []*restore.Topic) {
 	for _, j := range c.Jobs {
 		restored := slices.ContainsFunc(plan, func(t *restore.Topic) bool { return t.Target == j.Topic })
-		if restored && j.Kind == stack.Popularity {
+		if restored && j.Kind == config.Popularity {
 			const format = "%s: job %s may have counted these visits, and stops if the topic is recreated\n%s"
 			next := hint.Line("stop the job before the restore; afterward, run " + job.NewTopicAdvice(j.Name))
 			a.Console.Warn(fmt.Sprintf(format, j.Topic, j.Name, next))
