@@ -127,7 +127,7 @@ func sectionComments(t *testing.T) map[string]string {
 			all[key] = strings.Join(strings.Fields(c.Text()), " ")
 		}
 	}
-	eachType(t, "../internal/config/*.go", func(doc *ast.CommentGroup, declared *ast.TypeSpec) {
+	eachType(t, "../stack/config/*.go", func(doc *ast.CommentGroup, declared *ast.TypeSpec) {
 		add(declared.Name.Name, doc)
 		if section, ok := declared.Type.(*ast.StructType); ok {
 			for _, f := range section.Fields.List {
