@@ -48,6 +48,25 @@ func TestUp_RevertsSettingThatKeepsBrokerOutOfSync_Soak(t *testing.T) {
 	c.mustOps(t, 0, "verify", "--only", "brokers")
 }
 
+// In KRaft mode, such a broker rejoins every ISR, but its followers could not fetch from it.
+func TestUp_StopsAtBrokerThatCannotLead_Soak(t *testing.T) {
+	c := restartFaults{newProcedureCluster(t)}
+	c.apply(t, 0, procedureStackFile(3, "mode: kraft, version: 4.4.0", "topics: [{name: visits, partitions: 6}]"))
+	c.set(t, "socket.request.max.bytes", 100)
+	for _, wantStops := range []int{1, 0} {
+		up := c.start(t, "up --yes --no-verify")
+		up.until(t, "a gate waits", func() bool { return strings.Contains(up.output(), "it closed the connection") })
+		up.signal(t, os.Interrupt)
+		<-up.done
+		if got := strings.Count(up.output(), stopping); got != wantStops {
+			t.Fatalf("got %d stops, want %d", got, wantStops)
+		}
+	}
+	c.editCluster(t, func(_, kafka section) { delete(kafka["config"].(section), "socket.request.max.bytes") })
+	c.start(t, "up --yes --no-verify").wait(t, 0)
+	c.mustOps(t, 0, "verify", "--only", "brokers,partitions")
+}
+
 func newRestartFaults(t *testing.T) restartFaults {
 	c := restartFaults{newProcedureCluster(t)}
 	c.apply(t, 0, procedureStackFile(3, "mode: zookeeper, version: 3.9.2", "zookeeper: {heap: 192m}",

@@ -26,7 +26,7 @@ func TestBudget_ScriptsAndRequests(t *testing.T) {
 			s = s.fork()
 			s.execute(t, commands[c.action], interruption{}, nil)
 			scripts, requests := s.world.Scripts.Load(), s.world.Requests.Load()
-			if !s.last.succeeded || scripts > c.scripts || requests > c.requests {
+			if s.last.message != "" || scripts > c.scripts || requests > c.requests {
 				t.Errorf("got %d scripts, %d requests and the error %q, want at most %d and %d",
 					scripts, requests, s.last.message, c.scripts, c.requests)
 			}

@@ -44,6 +44,7 @@ var hazards = map[string]func(*session, int){
 	"upgrade-to-4": func(s *session, _ int) { s.file.version = versions[0] },
 	"enable-tls":   func(s *session, _ int) { s.file.tls = true },
 	"cleaner":      func(s *session, _ int) { s.file.cleanerThreads++ },
+	"bad-limit":    func(s *session, _ int) { s.file.requestLimit = !s.file.requestLimit },
 	"bad-setting":  func(s *session, _ int) { s.file.badSetting = !s.file.badSetting },
 	"port":         func(s *session, _ int) { s.file.port = 19092 },
 	"to-zookeeper": func(s *session, _ int) { s.file.metadata = inZooKeeper },

@@ -23,6 +23,7 @@ const (
 	setBuffer   = " ops_config_set_broker_all_--yes_log.cleaner.dedupe.buffer.size="
 	getBuffer   = " wait ops_config_get_broker_1_log.cleaner.dedupe.buffer.size prints="
 	badSetting  = " bad-setting up fails=not_in_the_ISR "
+	badLimit    = " bad-limit up fails=does_not_serve_its_replicas "
 	identified  = "plain:1 identify up "
 	// m1 is the last leader, and the other brokers have crashed before it.
 	lastLeader  = "dedicated:1 late-election:m1 crash:m2 stop:m2 wait crash:m3 stop:m3 wait "
@@ -47,6 +48,8 @@ var hazardous = map[string]string{
 	"a bad setting is reverted":              "plain:1" + badSetting + "bad-setting up succeeds",
 	"a bad setting is reverted on ZooKeeper": "zookeeper:1" + badSetting + "bad-setting up succeeds",
 	"a stuck broker goes first":              "dedicated:1" + badSetting + "bad-setting heap up succeeds",
+	"a request limit is reverted":            "plain:1" + badLimit + "bad-limit up succeeds",
+	"a request limit does not spread":        "dedicated:1" + badLimit + "up fails=closed_the_connection avoids=restart",
 	"a bad setting does not spread":          "dedicated:1" + badSetting + "up fails=ISR avoids=restart",
 	"only the stuck broker may restart": noReplicas4 + "pair:m4 lag:m4 wait ops_roll_--yes_--only=m2_--timeout=1s " +
 		"avoids=restart fails=broker_4_on_m4 fails=not_in_the_ISR",

@@ -34,6 +34,8 @@ type stackFile struct {
 	metadata      metadataStore
 	// badSetting declares [model.BadSetting].
 	badSetting bool
+	// requestLimit declares [model.RequestLimit].
+	requestLimit bool
 	// oauth adds an identity provider to security.
 	oauth bool
 	// declaresOrders declares the topic that scenarios write to. Only the brokers' resource sees it.
@@ -170,6 +172,9 @@ func (f stackFile) config() map[string]any {
 	}
 	if f.badSetting {
 		config[model.BadSetting] = 1
+	}
+	if f.requestLimit {
+		config[model.RequestLimit] = 100
 	}
 	if f.followerRate != "" {
 		config["follower.replication.throttled.rate"] = f.followerRate

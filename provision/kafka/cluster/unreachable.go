@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -14,6 +15,7 @@ import (
 
 	"weir/provision/fleet/rollout"
 	"weir/provision/kafka/client/adminapi"
+	"weir/provision/kafka/client/rawrequest"
 	"weir/provision/remote"
 	"weir/provision/remote/timeout"
 )
@@ -34,6 +36,25 @@ func (a *Admin) listBrokers(ctx context.Context, address string) (*sarama.Metada
 	})
 }
 
+// CheckServes returns an error unless a registered broker responds to a request about all its replicas. A small request
+// would succeed on a broker whose socket.request.max.bytes is too low for its followers' fetches. Kafka would keep that
+// broker in every ISR, and remove the followers once it leads.
+func (a *Admin) CheckServes(ctx context.Context, v View, id int32) error {
+	replicas := keys(v.With(func(p Partition) bool { return slices.Contains(p.Replicas, id) }))
+	if len(replicas) == 0 {
+		_, err := a.listBrokers(ctx, v.Brokers[id])
+		return err
+	}
+	_, err := adminapi.WithConn(ctx, a.config(ctx), v.Brokers[id], func(b *sarama.Broker) (any, error) {
+		_, _, err := rawrequest.Offsets(b, a.replicaRequest(), replicas, sarama.OffsetOldest)
+		return nil, err
+	})
+	if errors.Is(err, io.EOF) {
+		return fmt.Errorf("it closed the connection after a request about its replicas: %w", err)
+	}
+	return err
+}
+
 // ExcludeUnreachable returns a copy of the view with unresponsive brokers removed from every ISR, and an error
 // that names them. It does not probe broker id, which is about to stop. Kafka reports a killed broker as
 // registered and in sync until its session expires, after 18 s by default.
@@ -45,7 +66,7 @@ func (a *Admin) ExcludeUnreachable(ctx context.Context, v View, id int32) (View,
 	var wg sync.WaitGroup
 	for i, other := range others {
 		wg.Go(func() {
-			if _, err := a.listBrokers(ctx, v.Brokers[other]); err != nil {
+			if err := a.CheckServes(ctx, v, other); err != nil {
 				errs[i] = fmt.Errorf("broker %d is unreachable: %w", other, timeout.Cause(ctx, err))
 			}
 		})

@@ -58,7 +58,11 @@ func Quorum(t *testing.T, lost int32, voters ...int32) (a *cluster.Admin, remove
 	settings := &sarama.DescribeConfigsResponse{Version: 2, Resources: []*sarama.ResourceResponse{{
 		Type: sarama.TopicResource, Name: "t", Configs: []*sarama.ConfigEntry{{Name: kafka.MinISRKey, Value: "1"}},
 	}}}
-	mock.SetHandlerByMap(map[string]sarama.MockResponse{"MetadataRequest": sarama.NewMockWrapper(metadata), "DescribeConfigsRequest": sarama.NewMockWrapper(settings)})
+	mock.SetHandlerByMap(map[string]sarama.MockResponse{
+		"MetadataRequest":        sarama.NewMockWrapper(metadata),
+		"DescribeConfigsRequest": sarama.NewMockWrapper(settings),
+		"OffsetRequest":          sarama.NewMockOffsetResponse(t).SetOffset("t", 0, sarama.OffsetOldest, 0),
+	})
 	a, err := cluster.NewAdmin([]string{address}, version, nil, nil)
 	if err != nil {
 		t.Fatal(err)

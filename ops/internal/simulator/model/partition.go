@@ -298,7 +298,7 @@ func (s *state) replicate(p *partition, leader *node, nodes []*node) {
 
 // fetches reports whether a follower can connect to a leader on its inter-broker listener, and keeps up with it.
 func (s *state) fetches(follower, leader *node) bool {
-	if follower.hasBadSetting() {
+	if follower.hasBadSetting() || leader.rejectsRequests() {
 		return false
 	}
 	at, offered := named(leader.listeners, follower.interBroker)

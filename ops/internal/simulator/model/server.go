@@ -113,6 +113,8 @@ func (c call) respond(request kmsg.Request) (response kmsg.Response, lost bool) 
 		return nil, true
 	case c.node.inZooKeeperMode() && slices.Contains(kraftRequests, kmsg.Key(request.Key())):
 		return nil, false
+	case c.node.rejectsRequests() && request.Key() == int16(kmsg.ListOffsets):
+		return nil, false
 	case request.Key() == int16(kmsg.ApiVersions):
 		response = c.apiVersions()
 	case !known:

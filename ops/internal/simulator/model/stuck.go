@@ -5,6 +5,12 @@ import "slices"
 // BadSetting is a static setting with which a broker registers, but fetches from no leader if its value is 1.
 const BadSetting = "replica.socket.receive.buffer.bytes"
 
+// RequestLimit is a static setting with which a broker follows its leaders, but serves no request about its replicas if
+// its value is 100.
+const RequestLimit = "socket.request.max.bytes"
+
+func (c *config) rejectsRequests() bool { return c.settings[RequestLimit] == "100" }
+
 func (c *config) hasBadSetting() bool { return c.settings[BadSetting] == "1" }
 
 // isStuck reports whether a broker may stop without a full ISR: it does not fetch, or has only just begun to, and all

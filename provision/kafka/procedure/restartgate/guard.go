@@ -18,6 +18,7 @@ import (
 	"weir/provision/kafka/cluster"
 	"weir/provision/message/hint"
 	"weir/provision/remote/parallel"
+	"weir/provision/remote/timeout"
 )
 
 // Conditions describes the gates for display in a plan.
@@ -209,7 +210,15 @@ func (r Roll) evaluateRejoined(ctx context.Context, v cluster.View, machine stri
 	if err := v.CheckReplicas(id, subject).Err(); err != nil {
 		return r.losses().Explain(ctx, v, err)
 	}
-	return r.Admin.PingBroker(ctx, id)
+	return parallel.Do(func() error { return r.Admin.PingBroker(ctx, id) }, func() error {
+		bounded, cancel := timeout.Limit(ctx, cluster.ProbeTimeout)
+		defer cancel()
+		if err := r.Admin.CheckServes(bounded, v, id); err != nil {
+			return hint.Wrap(fmt.Errorf("%s does not serve its replicas: %w", subject, timeout.Cause(bounded, err)),
+				"find the cause with `ops logs %s`; if it is a setting, correct it and run `ops up`", machine)
+		}
+		return nil
+	})
 }
 
 // Prepare formats the machines' empty log directories in KRaft mode, throttles their rebuilds, and clears the

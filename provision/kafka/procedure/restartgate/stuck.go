@@ -31,6 +31,8 @@ type lagMeter struct {
 	brokers []int32
 	meter   *progress.Meter
 	next    time.Time
+	// explained limits the warning about stuck followers to one for each run.
+	explained sync.Once
 }
 
 // withoutDeletedCanaries omits offline canary partitions. In ZooKeeper mode, a deletion waits for a stuck broker.
@@ -130,7 +132,11 @@ func (r Roll) explainStuckFollowers(v cluster.View, machine string, id int32, er
 	if len(r.lag.stuck(v)) == 0 || !slices.ContainsFunc(v.Partitions, alone) {
 		return err
 	}
-	return hint.Wrap(err, "if a setting of broker %d keeps its followers out of sync, interrupt this run, stop the "+
+	next := fmt.Sprintf("if a setting of broker %d keeps its followers out of sync, interrupt this run, stop the "+
 		"broker with `ops exec %s --root --timeout 10m -- systemctl stop %s`, and apply the correction with `ops up`; "+
 		"the partitions that it leads are offline in between", id, machine, kafka.Unit)
+	if r.Warn != nil { // writes are failing, and the hint appears only at the gate's timeout
+		r.lag.explained.Do(func() { r.Warn(machine, health.Findings{{Subject: "no follower is in sync", Found: next}}) })
+	}
+	return hint.Wrap(err, "%s", next)
 }

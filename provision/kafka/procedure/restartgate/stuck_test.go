@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"weir/provision/fleet/health"
 	"weir/provision/fleet/progress"
 	"weir/provision/kafka/cluster"
 )
@@ -56,7 +57,13 @@ func TestEvaluateStop_StuckBroker(t *testing.T) {
 					})
 					time.Sleep(time.Second)
 				}
+				var early health.Findings
+				r.Warn = func(_ string, f health.Findings) { early = append(early, f...) }
+				_, _ = r.evaluateStop(v, c.stop)
 				warn, err := r.evaluateStop(v, c.stop)
+				if (len(early) == 1) != (c.want == "systemctl stop") {
+					t.Errorf("got the warnings %v, want one only if the operator must act", early)
+				}
 				if (err == nil) != (c.want == "") || (err != nil && !strings.Contains(err.Error(), c.want)) {
 					t.Fatalf("got %v, want %q", err, c.want)
 				}
