@@ -295,6 +295,9 @@ func (u User) Read(ctx context.Context, req infer.ReadRequest[UserArgs, UserStat
 		drift, refused := u.drift(ctx, user, state.stored(), current)
 		a.Unreachable, a.Refused = nil, refused
 		state.AddDrift(a.Name, drift)
+		if a.usesClient(ctx) {
+			warnOfOtherACLs(ctx, a.Name, state.stored(), current)
+		}
 		a.retainObserved(current)
 	}
 	planCluster(ctx, runlog.Plan{Removal: true}, a.Unreachable, user.PlanRemoval(state.stored(), current).Steps())

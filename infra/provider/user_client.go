@@ -23,6 +23,7 @@ import (
 	"weir/provision/kafka/security/users"
 	"weir/provision/machine"
 	"weir/provision/message/hint"
+	"weir/provision/message/phrase"
 	"weir/provision/remote"
 	"weir/provision/workstation/runlog"
 )
@@ -112,6 +113,21 @@ func adoptUser(ctx context.Context, name string, current access.User) *bool {
 	recorder.Warn(ctx, fmt.Sprintf("user %s already exists, and this stack manages only what it adds\n%s",
 		name, hint.Line("to own the user, import it ("+users.ImportManual+")")))
 	return new(true)
+}
+
+// warnOfOtherACLs names the ACLs that others have added to a user that the stack owns. They are not drift, because
+// another team may grant them.
+func warnOfOtherACLs(ctx context.Context, name string, stored users.Stored, current access.User) {
+	var others []string
+	for _, a := range current.ACLs {
+		if !slices.Contains(stored.Grant.ACLs, a) {
+			others = append(others, remote.Plain(a.String()))
+		}
+	}
+	if len(others) > 0 && !stored.Adopted {
+		recorder.Warn(ctx, fmt.Sprintf("user %s also has ACLs that this resource neither grants nor revokes: %s",
+			name, phrase.JoinTruncated(others, 10)))
+	}
 }
 
 // importUser returns the inputs for reading a user by its name.

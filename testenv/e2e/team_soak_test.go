@@ -186,7 +186,8 @@ func (c foreignCluster) repairsAndRevokes(t *testing.T) {
 	write := access.Permissions{Write: []string{"shop.orders"}}.ACLs()
 	c.check(t, c.broker.Admin.ChangeRules(t.Context(), "User:shop-checkout", access.Batch{Delete: true, ACLs: write}))
 	c.grant(t, "shop-checkout", access.Permissions{Read: []string{"hidden"}})
-	wantAll(t, c.run(t, expectedNoChanges, driftCheck), "the update sets: Write on topic shop.orders")
+	wantAll(t, c.run(t, expectedNoChanges, driftCheck), "the update sets: Write on topic shop.orders",
+		"neither grants nor revokes: Read on topic hidden")
 	delete(c.Users["checkout"], "groups")
 	wantAll(t, c.run(t, 0, "pulumi up --yes"), "the update revokes: Read on group shop.*")
 	c.await(t, "shop-checkout", "{[Read on topic hidden Read on topic prices Write on topic shop.orders] "+
