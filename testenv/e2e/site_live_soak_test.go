@@ -51,13 +51,13 @@ const forumServer = `server {
 
 // forumPages maps the targets of requests to the pages that they count for, or to "".
 var forumPages = map[string]string{
-	"/":                      "/",
-	"/t/no-login/1?utm_id=7": "/t/no-login/1",
-	"/read?sid=s3cret&id=7":  "/read?id=7",
-	"/read?id=8":             "/read?id=8",
-	"/tag/%E5%88%86":         "/tag/%E5%88%86",
-	"/wiki/AT&T":             "/wiki/AT&T",
-	"/a%0A/b%7C9%7C0%7C0":    "/a%0A/b%7C9%7C0%7C0",
+	"/":                         "/",
+	"/t/login-fails/1?utm_id=7": "/t/login-fails/1",
+	"/read?sid=s3cret&id=7":     "/read?id=7",
+	"/read?id=8":                "/read?id=8",
+	"/tag/%E5%88%86":            "/tag/%E5%88%86",
+	"/wiki/AT&T":                "/wiki/AT&T",
+	"/a%0A/b%7C9%7C0%7C0":       "/a%0A/b%7C9%7C0%7C0",
 
 	"/reset?token=s3cret&email=ann@example.test": "/reset",
 	"/cart;jsessionid=s3cret":                    "/cart",
