@@ -16,7 +16,7 @@ type Sysctl struct {
 	// does not restore values under /sys at boot, so the component must add a unit that does.
 	Key   string
 	Value string
-	// Minimum is true if Value is an integer, and any higher value is left alone.
+	// Minimum is true if Value is an integer, and any higher value is kept.
 	Minimum bool
 }
 

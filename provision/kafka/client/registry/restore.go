@@ -14,7 +14,7 @@ import (
 	"weir/provision/remote/parallel"
 )
 
-// Identity tells which cluster an ensemble serves.
+// Identity describes the cluster that an ensemble serves.
 type Identity struct {
 	// ClusterID is "" if no broker has started with this ensemble.
 	ClusterID string
