@@ -22,7 +22,7 @@ var excluded = map[string][]string{
 	},
 	"changes only the project's files or its state": {"init", "stack export", "stack recover", "secret set", "secret reset", "stack state move", "stack state unlock"},
 	"runs after every step":                         {"verify"},
-	"is a rare procedure with tests of its own":     {"adopt", "down", "migrate rollback", "quorum recover", "disk accept-mount", "transaction abort"},
+	"is a rare procedure with tests of its own":     {"adopt", "down", "migrate rollback", "quorum recover", "topic recover", "disk accept-mount", "transaction abort"},
 	"only adds records":                             {"console producer", "bench producer", "bench consumer", "bench end-to-end"},
 	"runs what the user types, or injects faults":   {"ssh", "exec", "fault", "test"},
 	"needs authentication, which this cluster lacks": {
