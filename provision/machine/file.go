@@ -121,7 +121,9 @@ func observePaths(b *strings.Builder, s State) {
 		fmt.Fprintf(b, "for d in %s; do if [ -L \"$d\" ] && [ -d \"$d\" ]; then "+entry+"; fi; done\n", remote.QuoteAll(unique(dirs)...), " -L", `"$d"`)
 	}
 	if len(files) > 0 {
-		fmt.Fprintf(b, "echo @sums\nsums=$(sha256sum -- %s 2>/dev/null)\nprintf '%%s\\n' \"$sums\"\necho @contents\n", remote.QuoteAll(files...))
+		// The sha256sum of uutils stops at the first file that it cannot read.
+		fmt.Fprintf(b, "echo @sums\nsums=$(set --; for f in %s; do if [ -f \"$f\" ] && [ -r \"$f\" ]; then set -- \"$@\" \"$f\"; fi; done; "+
+			"[ $# = 0 ] || sha256sum -- \"$@\" 2>/dev/null)\nprintf '%%s\\n' \"$sums\"\necho @contents\n", remote.QuoteAll(files...))
 		fmt.Fprintf(b, "body() {\n  case $sums in *\"$2  $1\"*) return ;; esac\n"+
 			"  if [ -f \"$1\" ] && [ ! -L \"$1\" ]; then row \"$1\" \"$(head -c %d \"$1\" | base64 -w0)\"; fi\n}\n", ContentLimit+1)
 		for _, f := range s.AllFiles() {
