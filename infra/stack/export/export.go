@@ -29,7 +29,7 @@ type Existing struct {
 
 // File is an included file that declares existing topics and users.
 type File struct {
-	// Text is the content of the file. It is nil if there are no topics and no users.
+	// Text is the content of the file. It is nil if the file would be empty.
 	Text          []byte
 	Topics, Users int
 	// Notes describes the topics and ACLs that cannot be declared, and anything that applying the file would change.

@@ -63,7 +63,7 @@ func (l FailedLogin) skippedSASL() bool {
 // checkDuration is the time within which ops verify makes its attempts on a broker.
 const checkDuration = 16 * time.Second
 
-// WithoutChecks removes from one broker's failed logins those that ops verify provokes. Only that check fails
+// WithoutChecks removes the attempts of ops verify from one broker's failed logins. Only that check fails
 // handshakes both on brokersPort, which no client uses, and on clientsPort, which no broker uses, from one address and
 // at the same time. Kafka 3 also logs that the check omits SASL.
 func WithoutChecks(all []FailedLogin, brokersPort, clientsPort int) []FailedLogin {

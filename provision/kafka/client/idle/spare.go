@@ -54,7 +54,7 @@ func (d Dialer) openSpare(ctx context.Context, k key, handshake []byte) {
 	}
 }
 
-// reserveSpares returns the number of spares to open, in addition to those that are idle or being opened.
+// reserveSpares returns the number of spares to open, in addition to the idle and pending ones.
 func (p *Pool) reserveSpares(k key) int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
