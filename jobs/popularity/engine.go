@@ -15,7 +15,6 @@ import (
 	"github.com/IBM/sarama"
 	"golang.org/x/sync/errgroup"
 
-	"weir/jobs/popularity/request"
 	"weir/jobs/popularity/snapshot"
 	"weir/jobs/popularity/snapshotlog"
 	"weir/jobs/popularity/store"
@@ -94,8 +93,8 @@ func (e *engine) publish(ctx context.Context, all []publication) error {
 
 // run counts records until ctx is canceled, then commits and publishes the totals and returns nil. It returns
 // an error if continuing would produce wrong totals. In that case uncommitted counts are discarded because they
-// may be wrong, and the next run reads those records again.
-func (e *engine) run(ctx context.Context, progress *Progress) error {
+// may be wrong, and the next run reads those records again. It calls onRunning once it has loaded the state.
+func (e *engine) run(ctx context.Context, progress *Progress, onRunning func()) error {
 	delivering, stopDelivering := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopDelivering()
 	defer e.deleteMetrics()
@@ -110,7 +109,8 @@ func (e *engine) run(ctx context.Context, progress *Progress) error {
 		failed = e.tick(readingCtx, time.Now())
 	}
 	if failed == nil {
-		e.log.Info(request.Running, "topic", e.settings.Topic)
+		e.log.Info("running", "topic", e.settings.Topic)
+		onRunning()
 		topic := make(chan []int32)
 		reading.Go(func() error { return e.watch(readingCtx, topic) })
 		reading.Go(func() error { return e.watchOthers(readingCtx) })

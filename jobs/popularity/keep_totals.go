@@ -73,7 +73,7 @@ func (s *startup) storedTotals(ctx context.Context) (map[int32]keptTotals, error
 		return nil, err
 	}
 	s.identity = id
-	positions, err := s.state.Positions(ctx)
+	s.positions, err = s.state.Positions(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -81,11 +81,11 @@ func (s *startup) storedTotals(ctx context.Context) (map[int32]keptTotals, error
 		reason := fmt.Sprintf("the state belongs to topic %s, and topic %s has other totals", id.Topic, s.snapshots.Name)
 		return nil, &RefusalError{reason, request.DamageAdvice}
 	}
-	if s.hasNewerWriter() || s.behindOwnMarker(positions) {
+	if s.hasNewerWriter() || s.behindOwnMarker() {
 		return nil, nil
 	}
 	kept := map[int32]keptTotals{}
-	for partition, position := range positions {
+	for partition, position := range s.positions {
 		one, err := loadPartition(ctx, s.state, partition, position, s.settings.Retention)
 		if err != nil {
 			return nil, err

@@ -145,6 +145,29 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 // the stored state.
 func Run(ctx context.Context, s Settings, stdout io.Writer, log *slog.Logger) error {
 	c := calculator{settings: s, stdout: stdout, log: log, meters: newMetrics()}
+	for _, name := range request.Rebuilds() {
+		c.owesOutcome = c.owesOutcome || request.Pending(".", name)
+	}
+	err := c.run(ctx)
+	if err != nil {
+		c.report(request.Outcome{Error: err.Error()})
+	}
+	return err
+}
+
+// report answers a request with the first outcome of this process.
+func (c *calculator) report(outcome request.Outcome) {
+	if !c.owesOutcome {
+		return
+	}
+	c.owesOutcome = false
+	if err := request.Report(".", outcome); err != nil {
+		c.log.Warn("ops job rebuild cannot learn the outcome", "error", err)
+	}
+}
+
+func (c *calculator) run(ctx context.Context) error {
+	s, log := c.settings, c.log
 	page, err := program.Serve(s.MetricsAddress, c.meters.registry, c.health, log)
 	if err != nil {
 		return err
@@ -201,6 +224,8 @@ type calculator struct {
 	progress atomic.Pointer[Progress]
 	// onSpark is the latest ranking published by the Spark job.
 	onSpark atomic.Pointer[snapshot.Top]
+	// owesOutcome is true until the process has answered the request with which it started.
+	owesOutcome bool
 }
 
 // count opens the state and counts records until ctx is canceled, which is not an error.
@@ -252,7 +277,7 @@ func (c *calculator) count(ctx context.Context) (err error) {
 		err = errors.Join(err, closeErr)
 	}()
 	c.engine.Store(e)
-	err = e.run(ctx, c.progress.Load())
+	err = e.run(ctx, c.progress.Load(), func() { c.report(request.Outcome{Running: true}) })
 	return errors.Join(err, writers.record(context.WithoutCancel(ctx), start.state))
 }
 

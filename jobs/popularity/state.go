@@ -2,7 +2,6 @@ package popularity
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -11,7 +10,6 @@ import (
 
 	"weir/jobs/kafkaclient"
 	"weir/jobs/popularity/request"
-	"weir/jobs/popularity/snapshot"
 	"weir/jobs/popularity/snapshotlog"
 	"weir/jobs/popularity/store"
 )
@@ -26,18 +24,15 @@ func (e *RefusalError) Error() string { return e.Reason + "; " + e.Hint }
 
 // startup opens a state, and reconciles it with the input topic, the snapshot topic and the group's offsets.
 type startup struct {
-	settings         Settings
-	input, snapshots kafkaclient.Topic
-	group            group
-	log              *slog.Logger
-	open             func(ctx context.Context, replace bool) (store.Store, error)
+	startFacts
+	group group
+	log   *slog.Logger
+	open  func(ctx context.Context, replace bool) (store.Store, error)
 
 	// state is nil while no store is open.
-	state    store.Store
-	identity store.Identity
-	// markers holds the snapshot topic's last markers before the offsets in ends. Both are nil if the topic could not be read.
-	markers snapshotlog.Markers
-	ends    snapshotlog.Offsets
+	state store.Store
+	// ends holds the snapshot topic's offsets up to which the markers were read.
+	ends snapshotlog.Offsets
 	// last holds the topic's last records from just before the markers were read.
 	last expectedRecords
 	// publishFrom holds the markers that an older state must reach before it replaces the published totals.
@@ -49,40 +44,97 @@ func (s *startup) snapshotLog() snapshotlog.Log {
 }
 
 // run prepares s.state for counting. The caller must call close, even after an error.
-func (s *startup) run(ctx context.Context) (err error) {
+func (s *startup) run(ctx context.Context) error {
 	if s.settings.FromSnapshots {
 		return s.resume(ctx, true)
 	}
 	if s.settings.KeepTotals && s.settings.From != "" {
 		return s.keepTotals(ctx)
 	}
+	if err := s.observe(ctx); err != nil {
+		return err
+	}
+	return s.perform(ctx, planStart(s.startFacts))
+}
+
+// observe opens the store, and reads the facts.
+func (s *startup) observe(ctx context.Context) (err error) {
 	if err := s.reopen(ctx, s.settings.Rebuild); err != nil {
 		return err
 	}
-	var found bool
-	if s.identity, found, err = s.state.Identity(ctx); err != nil {
+	s.identity, s.found, err = s.state.Identity(ctx)
+	if err != nil {
 		return err
 	}
-	if err := s.readMarkers(ctx, !found && !s.settings.Rebuild); err != nil {
+	if err := s.readMarkers(ctx, !s.found && !s.settings.Rebuild); err != nil {
 		return err
 	}
-	published := slices.Collect(maps.Values(s.markers.Of(s.input)))
-	switch {
-	case found:
-		return s.reconcile(ctx)
-	case s.settings.Rebuild:
-		return s.begin(ctx)
-	case len(published) == 0:
-		if err := s.checkNoOtherTopic(); err != nil {
+	if !s.found || s.identity.Format != store.Format {
+		return nil
+	}
+	return s.observePositions(ctx)
+}
+
+// observePositions reads the facts about an existing state.
+func (s *startup) observePositions(ctx context.Context) (err error) {
+	// Read the group's offsets before the stored positions. Other instances keep advancing both, so the
+	// reverse order could look like a restore.
+	s.mirrored = s.group.tryCommitted(ctx, s.input.Partitions)
+	s.positions, err = s.state.Positions(ctx)
+	if err != nil {
+		return err
+	}
+	if s.needsMarkers() {
+		if err := s.readMarkers(ctx, true); err != nil {
 			return err
 		}
-		return s.begin(ctx)
-	case slices.ContainsFunc(published, func(m snapshot.Marker) bool { return m.Grammar == 0 }): // older versions cannot be fenced
+	}
+	if !s.mayContinue() {
+		return nil
+	}
+	for partition, m := range s.markersAhead() {
+		intact, err := s.isIntact(ctx, s.positions[partition], m)
+		if err != nil {
+			return err
+		}
+		s.cannotRecount = s.cannotRecount || !intact
+	}
+	return nil
+}
+
+func (s *startup) perform(ctx context.Context, plan startPlan) error {
+	if plan.awaitOtherWriter {
 		if err := s.checkNoOtherWriter(ctx); err != nil {
 			return err
 		}
 	}
-	return s.resume(ctx, false)
+	s.publishFrom = plan.publishFrom
+	switch plan.action {
+	case actionContinue:
+		return nil
+	case actionBegin:
+		return s.begin(ctx)
+	case actionResume:
+		return s.resume(ctx, s.found)
+	case actionAfterTruncation:
+		s.renewID()
+		s.log.Info("republishing the state under a new id after a truncation", "id", s.identity.Published())
+		return s.republish(ctx)
+	case actionAfterRestore:
+		const message = "the state was restored from a backup, or another calculator has published; " +
+			"republishing it under a new id"
+		s.renewID()
+		s.log.Warn(message, "id", s.identity.Published())
+		return s.republish(ctx)
+	case actionRepublish:
+		return s.republish(ctx)
+	case actionFence:
+		s.identity.Fenced = true
+		if err := s.state.Begin(ctx, s.identity, nil); err != nil {
+			return err
+		}
+	}
+	return plan.refusal
 }
 
 // readMarkers reads the last markers. Unless they are required, counting does not wait for an unavailable snapshot topic.
@@ -173,200 +225,26 @@ func (s *startup) install(ctx context.Context, resumed *resumedState, replace bo
 	return nil
 }
 
-// reconcile validates an existing state. All its totals are published again if the input was truncated, or if the
-// snapshot topic was recreated or holds totals that this state did not publish.
-// If those totals include visits that this state can no longer count, they replace it instead.
-func (s *startup) reconcile(ctx context.Context) error {
-	if err := s.checkNotFenced(ctx); err != nil {
-		return err
-	}
-	// Read the group's offsets before the stored positions. Other instances keep advancing both, so the
-	// reverse order could look like a restore.
-	mirrored := s.group.tryCommitted(ctx, s.input.Partitions)
-	positions, err := storedPositions(ctx, s.state, s.identity, s.input)
-	if errors.As(err, new(*RefusalError)) && s.identity.Format == store.Format && s.identity.Topic == s.input.Name && s.markers.Of(s.input).State() > s.identity.Published() {
-		// The input topic was recreated, and a later state has counted the new one.
-		if err := s.checkNoOtherWriter(ctx); err != nil {
-			return err
-		}
-		return s.resume(ctx, true)
-	}
-	if err != nil {
-		return err
-	}
-	rewound := isRewound(positions, s.identity)
-	if s.markers == nil && (rewound || restored(positions, mirrored)) { // a new ID replaces any published totals
-		if err := s.readMarkers(ctx, true); err != nil {
-			return err
-		}
-		if err := s.checkNotFenced(ctx); err != nil {
-			return err
-		}
-	}
-	overwritten := s.overwritten(positions)
-	if overwritten {
-		if err := s.checkNoOtherWriter(ctx); err != nil {
-			return err
-		}
-	}
-	switch gone, err := s.planCatchUp(ctx, positions); {
-	case err != nil:
-		return err
-	case gone:
-		return s.resume(ctx, true)
-	case rewound:
-		s.renewID()
-		s.log.Info("republishing the state under a new id after a truncation", "id", s.identity.Published())
-	case overwritten || restored(positions, mirrored) || s.behindOwnMarker(positions):
-		s.renewID()
-		s.log.Warn("the state was restored from a backup, or another calculator has published; republishing it under a new id", "id", s.identity.Published())
-	case s.identity.SnapshotTopicID == s.snapshots.ID && !s.settings.KeepTotals:
-		return nil
-	}
-	return s.republish(ctx, positions)
-}
-
 // renewID gives the state a published ID that is later than all known ones.
 func (s *startup) renewID() {
 	newest := max(s.markers.State(), s.identity.Published(), s.identity.OverwrittenBy)
 	s.identity.PublishedAs = store.StateAfter(newest, time.Now())
 }
 
-// overwritten reports whether a calculator with another state has published since this one.
-func (s *startup) overwritten(positions map[int32]store.Position) bool {
-	for partition, m := range s.markers {
-		if order := compareWriter(m.State, m.Writer, s.identity); order > 0 || order < 0 && positions[partition].Announced {
-			return true
-		}
-	}
-	return s.identity.OverwrittenBy != "" || s.identity.Fenced
-}
-
-// behindOwnMarker detects a restore even if the group's offsets have expired.
-func (s *startup) behindOwnMarker(positions map[int32]store.Position) bool {
-	for partition, m := range s.markers {
-		if compareWriter(m.State, m.Writer, s.identity) == 0 && isAhead(m, positions[partition]) {
-			return true
-		}
-	}
-	return false
-}
-
-// planCatchUp sets s.publishFrom, and reports whether records between the state and the published totals are gone.
-func (s *startup) planCatchUp(ctx context.Context, positions map[int32]store.Position) (gone bool, err error) {
-	s.publishFrom = snapshotlog.Markers{}
-	for partition, m := range s.markers.Of(s.input) {
-		rebuilt := s.identity.Writer == "" && m.State < s.identity.State // the operator has discarded these totals
-		if rebuilt || !isAhead(m, positions[partition]) || !slices.Contains(s.input.Partitions, partition) {
-			continue
-		}
-		intact, err := s.isIntact(ctx, positions[partition], m)
-		if err != nil {
-			return false, err
-		}
-		s.publishFrom[partition] = m
-		gone = gone || !intact
-	}
-	return gone, nil
-}
-
 // republish marks all totals as unpublished.
-func (s *startup) republish(ctx context.Context, positions map[int32]store.Position) error {
+func (s *startup) republish(ctx context.Context) error {
 	s.identity.SnapshotTopicID, s.identity.OverwrittenBy = s.snapshots.ID, ""
 	s.identity.Fenced = false
-	if err := markUnpublished(ctx, s.state, s.identity, positions); err != nil {
+	if err := markUnpublished(ctx, s.state, s.identity, s.positions); err != nil {
 		return fmt.Errorf("write state identity: %w", err)
 	}
-	s.rewindGroup(ctx, positions)
+	s.rewindGroup(ctx, s.positions)
 	return nil
 }
 
 // rewindGroup commits the positions to the group. If that fails, the next start may detect a restore and republish everything.
 func (s *startup) rewindGroup(ctx context.Context, positions map[int32]store.Position) {
 	_ = s.group.mirror(ctx, positions)
-}
-
-// restored reports whether the group's committed offsets are ahead of the stored positions, which means that
-// the state was restored from a backup. Records whose totals were published after the backup may never be
-// counted again, for example if the log has been truncated since.
-func restored(positions map[int32]store.Position, mirrored map[int32]int64) bool {
-	for partition, position := range positions {
-		if mirrored[partition] > position.Next {
-			return true
-		}
-	}
-	return false
-}
-
-// storedPositions returns the positions of an existing state, or a *RefusalError if it does not fit this program or the topic.
-func storedPositions(ctx context.Context, s store.Store, identity store.Identity, topic kafkaclient.Topic) (map[int32]store.Position, error) {
-	if identity.Format != store.Format {
-		return nil, &RefusalError{
-			fmt.Sprintf("unsupported state format %d (expected %d)", identity.Format, store.Format),
-			"use the version that wrote the state, or " + request.RebuildAdvice,
-		}
-	}
-	if err := checkSameTopic(identity, topic); err != nil {
-		return nil, err
-	}
-	positions, err := s.Positions(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return positions, checkPartitions(positions, topic)
-}
-
-// checkSameTopic returns a *RefusalError if the state belongs to a different topic. An ID is only compared if
-// both sides know it.
-func checkSameTopic(id store.Identity, topic kafkaclient.Topic) error {
-	differ := func(a, b string) bool { return a != "" && b != "" && a != b }
-	what := ""
-	switch {
-	case id.Topic != topic.Name:
-		what = fmt.Sprintf("topic %s, not %s", id.Topic, topic.Name)
-	case differ(id.ClusterID, topic.ClusterID):
-		what = fmt.Sprintf("topic %s in cluster %s, but this is cluster %s", id.Topic, id.ClusterID, topic.ClusterID)
-	case differ(id.TopicID, topic.ID):
-		what = fmt.Sprintf("a deleted topic named %s (id %s); the current topic has id %s", id.Topic, id.TopicID, topic.ID)
-	default:
-		return nil
-	}
-	return &RefusalError{"the state belongs to " + what, request.ChoiceAdvice}
-}
-
-// checkNoOtherTopic returns a *RefusalError if a new state would erase the published totals of another input topic.
-func (s *startup) checkNoOtherTopic() error {
-	other, own := maps.Clone(s.markers), s.markers.Of(s.input)
-	maps.DeleteFunc(other, func(partition int32, _ snapshot.Marker) bool {
-		_, isOwn := own[partition]
-		removed := len(own) > 0 && !slices.Contains(s.input.Partitions, partition)
-		return isOwn || removed
-	})
-	if countedVisits(other) == 0 {
-		return nil
-	}
-	const format = "the totals in topic %s belong to a deleted topic named %s, or to another topic"
-	return &RefusalError{fmt.Sprintf(format, s.snapshots.Name, s.input.Name), request.ChoiceAdvice}
-}
-
-func countedVisits(markers snapshotlog.Markers) (n int64) {
-	for _, m := range markers {
-		n += m.Total.N
-	}
-	return n
-}
-
-// checkPartitions returns a *RefusalError if the state has counted a partition that the topic does not have.
-func checkPartitions(positions map[int32]store.Position, topic kafkaclient.Topic) error {
-	for _, partition := range slices.Sorted(maps.Keys(positions)) {
-		if !slices.Contains(topic.Partitions, partition) {
-			return &RefusalError{
-				fmt.Sprintf("the state includes partition %d, which does not exist in topic %s", partition, topic.Name),
-				request.ChoiceAdvice,
-			}
-		}
-	}
-	return nil
 }
 
 // firstPositions returns the initial positions of a new state: those of Settings.From. Without a

@@ -36,7 +36,7 @@ func mockGroup(t *testing.T, offset int64) (group, *sarama.MockBroker) {
 	return group{client, "g", "t"}, b
 }
 
-func TestReconcile_RestoredStateIsPublishedUnderNewID(t *testing.T) {
+func TestStartup_RestoredStateIsPublishedUnderNewID(t *testing.T) {
 	topic, snapshots := kafkaclient.Topic{Name: "t", Partitions: []int32{0}}, kafkaclient.Topic{Name: "s", ID: "s"}
 	position := store.Position{Epoch: 4, First: 1, Next: 9, Published: 9, Announced: true}
 	for _, c := range []struct {
@@ -55,12 +55,14 @@ func TestReconcile_RestoredStateIsPublishedUnderNewID(t *testing.T) {
 				t.Fatal(err)
 			}
 			g, b := mockGroup(t, c.mirrored)
-			start := &startup{input: topic, snapshots: snapshots, group: g, log: discardLogger(), state: s, identity: was}
-			if err := start.reconcile(t.Context()); (err != nil) != c.restored {
+			start := &startup{input: topic, snapshots: snapshots, group: g, log: discardLogger(), state: s}
+			start.found = true
+			start.identity = was
+			if err := start.observePositions(t.Context()); (err != nil) != c.restored {
 				t.Fatalf("without the snapshot topic, got %v, want an error: %t", err, c.restored)
 			}
 			start.markers = snapshotlog.Markers{}
-			err = start.reconcile(t.Context())
+			err = start.perform(t.Context(), planStart(start.startFacts))
 			id := start.identity
 			positions, problem := s.Positions(t.Context())
 			if err := errors.Join(err, problem); err != nil {

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"weir/jobs/fetch"
-	"weir/jobs/popularity/request"
 	"weir/jobs/popularity/snapshot"
 	"weir/jobs/popularity/snapshotlog"
 	"weir/jobs/popularity/store"
@@ -264,30 +263,4 @@ func (s *startup) checkNoOtherWriter(ctx context.Context) error {
 		return &RefusalError{"another calculator is publishing to topic " + s.snapshots.Name, "stop the one that is no longer needed, such as the job's service on its previous machine"}
 	}
 	return err
-}
-
-// hasNewerWriter reports whether the last markers include one that fences this state.
-func (s *startup) hasNewerWriter() bool {
-	for _, m := range s.markers {
-		if compareWriter(m.State, m.Writer, s.identity) > 0 {
-			return true
-		}
-	}
-	return false
-}
-
-// checkNotFenced returns a *RefusalError if a newer state has published, unless the operator has requested this one.
-// The fence is stored, because the snapshot topic can lose the newer markers.
-func (s *startup) checkNotFenced(ctx context.Context) error {
-	if s.settings.TakeOver || s.settings.KeepTotals || (!s.identity.Fenced && !s.hasNewerWriter()) {
-		return nil
-	}
-	if !s.identity.Fenced {
-		s.identity.Fenced = true
-		if err := s.state.Begin(ctx, s.identity, nil); err != nil {
-			return err
-		}
-	}
-	reason := "this calculator is fenced, because one with a newer state has published to topic " + s.snapshots.Name
-	return &RefusalError{reason, request.FencedAdvice}
 }

@@ -59,9 +59,6 @@ func ParseFrom(from string) (int64, error) {
 // follows, in seconds since the Unix epoch. Monitoring reads it, because it may not read records.
 const BreakPrefix = "weir-break="
 
-// Running is the message that the calculator logs once it has accepted its state.
-const Running = "running"
-
 // The advice in the calculator's errors. ops recognizes RebuildCommand in the journal, including that of released versions.
 const (
 	RebuildCommand       = "`ops job rebuild NAME`"

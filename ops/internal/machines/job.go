@@ -137,10 +137,9 @@ func (a commands) changeJob(ctx context.Context, v jobVerb, j inventory.Job, m i
 		plan.Steps = append(plan.Steps, machine.Step{Phase: machine.Switch, Action: action, Kind: "service", Target: j.Unit})
 	}
 	f := &fleet.Fleet{Pool: pool, Holder: runlog.Begin{}.WithCurrentProcess().Holder()}
-	var cursor string
-	err := f.Locked(ctx, map[string]remote.Host{m.Name: m.Host}, func(ctx context.Context) (err error) {
+	err := f.Locked(ctx, map[string]remote.Host{m.Name: m.Host}, func(ctx context.Context) error {
 		if v.name == rebuild {
-			if cursor, err = v.rebuild.send(ctx, pool.On(m.Host), j.Unit); err != nil {
+			if err := v.rebuild.send(ctx, pool.On(m.Host), j.Unit); err != nil {
 				return err
 			}
 		}
@@ -149,7 +148,7 @@ func (a commands) changeJob(ctx context.Context, v jobVerb, j inventory.Job, m i
 		})
 	})
 	if err == nil && v.name == rebuild {
-		err = awaitRunning(ctx, pool.On(m.Host), j, cursor)
+		err = awaitRunning(ctx, pool.On(m.Host), j)
 	}
 	for _, failed := range runlog.Failures(err) {
 		log.Write(runlog.Entry{Failure: &failed})

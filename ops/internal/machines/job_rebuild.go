@@ -116,36 +116,32 @@ func (a commands) checkRebuildLoss(
 	return exit.Usage(hint.Wrap(err, next))
 }
 
-// send stops the calculator, and creates the request in its working directory. It returns a cursor of the journal.
-func (f rebuildFlags) send(ctx context.Context, m remote.Runner, unit string) (cursor string, err error) {
+// send stops the calculator, and creates the request in its working directory.
+func (f rebuildFlags) send(ctx context.Context, m remote.Runner, unit string) error {
 	const tooOld = 9 // exit code
-	feature := f.file()
-	if f.from != "" {
-		feature = request.KeepTotals // an older program would ignore the position
-	}
-	variables := fmt.Sprintf("unit=%s request=%s from=%s feature=%s requests=%s too_old=%d\n",
-		remote.Quote(unit), remote.Quote(f.file()), remote.Quote(f.from), remote.Quote(feature),
+	variables := fmt.Sprintf("unit=%s request=%s from=%s outcome=%s requests=%s too_old=%d\n",
+		remote.Quote(unit), remote.Quote(f.file()), remote.Quote(f.from), request.OutcomeFile,
 		remote.Quote(strings.Join(request.Rebuilds(), " ")), tooOld)
 	script := remote.Script{Step: "request a rebuild", Text: variables + requestScript, Root: true, Limit: 4 << 10}
-	out, err := m.Run(ctx, script)
+	_, err := m.Run(ctx, script)
 	if failed := new(remote.CommandError); errors.As(err, &failed) && failed.ExitCode == tooOld {
-		return "", hint.Wrap(err, "run `ops up` first")
+		return hint.Wrap(err, "run `ops up` first")
 	}
-	return strings.TrimSpace(string(out.Stdout)), err
+	return err
 }
 
-// awaitRunning waits until the calculator's first start after a cursor has succeeded or failed.
-func awaitRunning(ctx context.Context, m remote.Runner, j inventory.Job, cursor string) error {
+// awaitRunning waits until the calculator's first start after a request has succeeded or failed.
+func awaitRunning(ctx context.Context, m remote.Runner, j inventory.Job) error {
 	limited, cancel := timeout.Limit(ctx, outcomeTimeout)
 	defer cancel()
 	logs := "for details, run `ops job logs " + j.Name + "`"
 	for {
-		outcome, err := jobprobe.OutcomeAfter(limited, m, j, cursor)
+		outcome, err := jobprobe.Outcome(limited, m, j)
 		switch {
 		case outcome.Running:
 			return nil
-		case outcome.Exit != "":
-			return hint.Wrap(fmt.Errorf("job %s did not start: %s", j.Name, outcome.Exit), "%s", logs)
+		case outcome.Error != "":
+			return hint.Wrap(fmt.Errorf("job %s did not start: %s", j.Name, outcome.Error), "%s", logs)
 		case err == nil:
 			err = timeout.Pause(limited, outcomePoll)
 		}

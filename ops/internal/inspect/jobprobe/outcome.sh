@@ -1,6 +1,10 @@
-# Prints the first lines of the journal of $unit after $cursor that mark a start, a running job, an error or an exit.
+# Prints the state of $unit, and then the file $outcome in its working directory, if that exists. In this order, a
+# process that writes the file and exits is never seen without it.
 set -eu
-journal=$(journalctl --unit "${unit:?}" --after-cursor "${cursor:?}" --no-pager --all --output cat)
-printf '%s\n' "$journal" |
-  grep -aE '^weir-[a-z]+ .*: topic |^time=[^ ]+ level=(ERROR|INFO msg=("state loaded"|running)) |^[^ (]+: Main process exited' |
-  head -n 12 | cut -c1-16000
+for property in ActiveState NRestarts; do
+  systemctl show --property="$property" --value -- "${unit:?}"
+done
+file=$(systemctl show --property=WorkingDirectory --value -- "$unit")/${outcome:?}
+if [ -f "$file" ] && [ ! -L "$file" ]; then
+  head -c 65536 -- "$file"
+fi

@@ -5,38 +5,43 @@ import (
 	"os/exec"
 	"testing"
 
+	"weir/jobs/popularity/request"
 	"weir/provision/inventory"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
 )
 
-func TestOutcomeAfter(t *testing.T) {
-	const (
-		start   = "weir-popularity v1: topic t at [b]\n"
-		running = "time=1 level=INFO msg=running topic=t\n"
-		loaded  = "time=1 level=INFO msg=\"state loaded\" state=s\n"
-		exit    = "weir-job-top.service: Main process exited, code=exited, status=1/FAILURE"
-		refusal = "time=1 level=ERROR msg=stopped error=\"no; run `ops job rebuild NAME`\"\n" + exit + "\n"
-	)
+func TestOutcome(t *testing.T) {
+	const systemctl = `systemctl() { printenv "${2#--property=}"; }` + "\n"
+	running := request.Outcome{Running: true}
+	silent := request.Outcome{Error: "it exited without an answer"}
 	for _, c := range []struct {
-		name, journal string
-		want          Outcome
+		name, state, restarts string
+		answer, want          request.Outcome
 	}{
-		{"nothing yet", "", Outcome{}},
-		{"starting", start, Outcome{}},
-		{"running", start + "(page1,2.0)\n" + running, Outcome{Running: true}},
-		{"a released version", start + loaded, Outcome{Running: true}},
-		{"the previous process", running + refusal + start, Outcome{}},
-		{"refused, then restarted", start + refusal + start + running, Outcome{Exit: "no; run `ops job rebuild top`"}},
-		{"the program cannot run", exit + "\n" + exit, Outcome{Exit: exit}},
+		{name: "starting", state: "active", restarts: "0"},
+		{name: "running", state: "active", restarts: "0", answer: running, want: running},
+		{name: "killed", state: "active", restarts: "1", want: silent},
+		{name: "stopped", state: "inactive", restarts: "0", want: silent},
+		{
+			name: "refused, then restarted", state: "active", restarts: "1",
+			answer: request.Outcome{Error: "no;\n run `ops job rebuild NAME`"},
+			want:   request.Outcome{Error: "no; run `ops job rebuild top`"},
+		},
 	} {
+		dir := t.TempDir()
+		if c.answer != (request.Outcome{}) {
+			if err := request.Report(dir, c.answer); err != nil {
+				t.Fatal(err)
+			}
+		}
 		shell := remotetest.New("m").On(remotetest.Any(), func(s remote.Script, _ []byte) (remote.Result, error) {
-			sh := exec.CommandContext(t.Context(), "sh", "-c", `journalctl() { printf %s "$JOURNAL"; }`+"\n"+s.Text)
-			sh.Env = append(os.Environ(), "JOURNAL="+c.journal)
+			sh := exec.CommandContext(t.Context(), "sh", "-c", systemctl+s.Text)
+			sh.Env = append(os.Environ(), "ActiveState="+c.state, "NRestarts="+c.restarts, "WorkingDirectory="+dir)
 			out, err := sh.Output()
 			return remote.Result{Stdout: out}, err
 		})
-		got, err := OutcomeAfter(t.Context(), shell, inventory.Job{Name: "top", Unit: "weir-job-top.service"}, "s=1")
+		got, err := Outcome(t.Context(), shell, inventory.Job{Name: "top", Unit: "weir-job-top.service"})
 		if err != nil || got != c.want {
 			t.Errorf("%s: got %+v and %v, want %+v", c.name, got, err, c.want)
 		}
