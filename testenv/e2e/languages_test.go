@@ -56,6 +56,7 @@ venv/bin/mypy --strict __main__.py && chown -R nobody . && chmod 700 ../platform
 		"tls: {}", fmt.Sprintf(`jvmOptions: %q, config: {"offsets.topic.num.partitions": "3"}, tls: {}`, componentJVM))
 	s.platform.must(t, 0, pulumiUp)
 	step(t, "create", s.create)
+	t.Run("look up", s.lookUp)
 	t.Run("change", s.change)
 	t.Run("import", s.importTopic)
 	t.Run("reconfigure", s.reconfigure)
@@ -95,6 +96,24 @@ func (s twoStacks) create(t *testing.T) {
 	wantNone(t, s.app.must(t, 0, "pulumi up --yes --diff && pulumi stack export")+s.platform.must(t, 0, "pulumi stack export"), password)
 	s.platform.must(t, 0, "seq -f order-%g 100 | ops console producer shop.orders")
 	s.platform.must(t, 0, "pulumi preview --expect-no-changes")
+}
+
+// lookUp reads the topic in Python and in TypeScript, whose program gets the application's credentials for that.
+func (s twoStacks) lookUp(t *testing.T) {
+	const (
+		preview = "pulumi preview --diff"
+		python  = `cp __main__.py saved && cat ../look_up.py >>__main__.py && venv/bin/mypy --strict __main__.py && `
+		node    = `cp index.ts saved && cat ../look-up.ts >>index.ts && node_modules/.bin/tsc --noEmit && `
+	)
+	s.platform.must(t, 0, `cp "$REPO"/testenv/e2e/testdata/languages/look* .. && chmod a+r ../look*`)
+	for language, out := range map[string]string{
+		"Python":     s.app.must(t, 0, python+preview+" && cp saved __main__.py"),
+		"TypeScript": s.platform.must(t, 0, node+preview+" && cp saved index.ts"),
+	} {
+		t.Run(language, func(t *testing.T) {
+			wantAll(t, out, "getTopic: shop.orders 3 3 604800000", "getTopics: shop.orders 3 3 604800000", "get: 3")
+		})
+	}
 }
 
 func (s twoStacks) change(t *testing.T) {
