@@ -30,8 +30,7 @@ reachable. If the command is interrupted, run it again.
 
 Each topic keeps its id, and the most complete replica leads each partition. The disks do not record
 the order of the replicas, so the preferred leaders are spread over the brokers. A topic whose
-settings are lost gets an unlimited retention, and is compacted only if it is declared or known to
-need that.
+settings are lost gets an unlimited retention, and is compacted only if Kafka or weir needs that.
 
 See ` + orphan.LossManual + `.`,
 		Example: `  ops topic recover --dry-run
@@ -77,6 +76,9 @@ func (a commands) recoverTopics(ctx context.Context, s *opsconn.Session, k *app.
 		}
 		for _, t := range s.Cluster.Topics {
 			plan.Declare(t.Name, t.Config)
+		}
+		for _, j := range s.Cluster.Jobs {
+			plan.Compact(j.SnapshotTopic)
 		}
 		return a.runRecovery(ctx, plan)
 	})

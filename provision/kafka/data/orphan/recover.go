@@ -207,15 +207,26 @@ func (t Topic) cautiousConfig() map[string]string {
 	return map[string]string{"cleanup.policy": "delete", "retention.ms": forever, "retention.bytes": "-1"}
 }
 
-// Declare gives a topic whose settings are lost its declared settings, except that its retention stays unlimited.
+// Declare gives a topic whose settings are lost its declared settings, except for those that delete records. The lost
+// values may have differed from the declared ones.
 func (r Recovery) Declare(topic string, config map[string]string) {
 	i := slices.IndexFunc(r.Topics, func(t registry.RestoredTopic) bool { return t.Name == topic })
 	if i < 0 || internaltopic.Policy(topic) != "" {
 		return
 	}
+	cautious := r.Topics[i].Config
 	for key, value := range config {
-		if key != "retention.ms" && key != "retention.bytes" {
-			r.Topics[i].Config[key] = value
+		if _, decided := cautious[key]; !decided {
+			cautious[key] = value
+		}
+	}
+}
+
+// Compact makes a topic whose settings are lost a compacted one. Its owner must need only the last record of each key.
+func (r Recovery) Compact(topic string) {
+	for _, t := range r.Topics {
+		if t.Name == topic {
+			t.Config["cleanup.policy"] = "compact"
 		}
 	}
 }

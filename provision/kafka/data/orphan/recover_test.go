@@ -135,16 +135,20 @@ func TestRecovery_RestoresLostEnsemble(t *testing.T) {
 	}
 }
 
-func TestRecovery_UsesDeclaredSettingsExceptRetention(t *testing.T) {
+func TestRecovery_UsesDeclaredSettingsThatKeepRecords(t *testing.T) {
 	l, _ := listIn(t, t.TempDir(), nil)
 	plan, err := l.plan(t.Context(), stoppedBrokers(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	plan.Declare("a.b", map[string]string{"cleanup.policy": "compact,delete", "retention.ms": "5", "segment.ms": "9"})
-	const want = "map[cleanup.policy:compact,delete retention.bytes:-1 retention.ms:-1 segment.ms:9]"
+	const want = "map[cleanup.policy:delete retention.bytes:-1 retention.ms:-1 segment.ms:9]"
 	if got := fmt.Sprint(plan.Topics[0].Config); got != want {
 		t.Errorf("got %s, want %s", got, want)
+	}
+	plan.Compact("a.b")
+	if got := plan.Topics[0].Config["cleanup.policy"]; got != "compact" {
+		t.Errorf("got the policy %s, want compact", got)
 	}
 }
 
