@@ -61,7 +61,7 @@ func internalize(all, texts map[string]string) (config, secrets map[string]strin
 			if secrets == nil {
 				secrets = map[string]string{}
 			}
-			known, _ := properties.Parse(texts[reference[1]])
+			known, _ := properties.ParseUTF8(texts[reference[1]])
 			secrets[key] = known[reference[2]]
 		case strings.HasPrefix(key, listener.ProvidersKey+"."+secretProvider+"."):
 		case key == listener.ProvidersKey:

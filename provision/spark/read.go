@@ -51,7 +51,7 @@ func IsJob(unit systemd.Service) bool {
 // Number from a driver's unit and properties file. texts holds the machine's files by path.
 func ReadJob(unit systemd.Service, texts map[string]string) (j Job, err error) {
 	file := option(unit.Command, propertiesOption)
-	lines, err := properties.Parse(texts[file])
+	lines, err := properties.ParseUTF8(texts[file])
 	if err == nil {
 		j.Config, err = properties.Overrides(texts[file])
 	}
@@ -77,7 +77,7 @@ func CheckpointDir(texts map[string]string) string {
 		if name == nil {
 			continue
 		}
-		lines, _ := properties.Parse(texts[file]) // ReadJob reports parse errors
+		lines, _ := properties.ParseUTF8(texts[file]) // ReadJob reports parse errors
 		if dir, ok := strings.CutSuffix(lines[checkpointKey], "/"+name[1]+checkpointDir); ok {
 			return dir
 		}

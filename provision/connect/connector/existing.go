@@ -18,7 +18,7 @@ func (f Files) Resolve(c rest.Connector) Definition {
 	for key, value := range c.Config {
 		d.Plain[key] = value
 		if match := reference.FindStringSubmatch(value); match != nil {
-			settings, _ := properties.Parse(f.contents[match[1]]) // a damaged file is reported as drift
+			settings, _ := properties.ParseUTF8(f.contents[match[1]]) // a damaged file is reported as drift
 			if secret, exists := settings[match[2]]; exists {
 				d.Secret[key] = secret
 			}

@@ -163,7 +163,7 @@ func (f Files) SecretFile(path string) (_ machine.File, exists bool) {
 func (f Files) Secrets(set string) map[string]string {
 	values := map[string]string{}
 	for _, file := range f.Records[set].SecretFiles {
-		settings, _ := properties.Parse(f.contents[file]) // a damaged file is reported as drift
+		settings, _ := properties.ParseUTF8(f.contents[file]) // a damaged file is reported as drift
 		for key, value := range settings {
 			if name, ok := strings.CutPrefix(key, namedSecret); ok {
 				values[name] = value

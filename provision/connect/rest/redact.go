@@ -153,7 +153,7 @@ func readSecrets(ctx context.Context, w Worker) (secrets, error) {
 			continue
 		}
 		content, decodeErr := base64.StdEncoding.DecodeString(encoded)
-		settings, parseErr := properties.Parse(string(content))
+		settings, parseErr := properties.ParseUTF8(string(content))
 		switch {
 		case errors.Join(decodeErr, parseErr) != nil:
 			return nil, fmt.Errorf("cannot parse %s", remote.Plain(file)) // the cause could quote a secret

@@ -92,7 +92,7 @@ func absolute(dir, p string) string {
 // Settings returns the settings from the properties file, with surrounding whitespace trimmed from the values.
 // As in Kafka, --override KEY=VALUE arguments take precedence over the file.
 func (j Java) Settings() (map[string]string, error) {
-	settings, err := properties.ParseLatin1(j.Config)
+	settings, err := properties.Parse(j.Config)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", j.ConfigFile(), err)
 	}

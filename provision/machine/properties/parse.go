@@ -5,16 +5,21 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf16"
-	"unicode/utf8"
+
+	"golang.org/x/text/encoding/charmap"
 )
 
 // Parse parses a properties file the way java.util.Properties does: the last value of a duplicate key wins, a
-// trailing backslash continues the line, and \uXXXX escapes are decoded. The text is read as UTF-8 if it is
-// valid UTF-8, and as ISO 8859-1 otherwise. Errors include the line number.
-func Parse(text string) (map[string]string, error) {
-	if !utf8.ValidString(text) {
-		text = latin1(text)
-	}
+// trailing backslash continues the line, and \uXXXX escapes are decoded. Errors include the line number.
+//
+// It decodes the file as ISO 8859-1, as Kafka, its tools and ZooKeeper do: a UTF-8 "ü" is two characters to them.
+func Parse(file string) (map[string]string, error) {
+	text, _ := charmap.ISO8859_1.NewDecoder().String(file) // every byte is a character
+	return ParseUTF8(text)
+}
+
+// ParseUTF8 is like [Parse], for the files that Spark and Kafka's FileConfigProvider read.
+func ParseUTF8(text string) (map[string]string, error) {
 	settings := map[string]string{}
 	for number, line := range logicalLines(text) {
 		key, value := cutKey(line)
@@ -30,10 +35,6 @@ func Parse(text string) (map[string]string, error) {
 	return settings, nil
 }
 
-// ParseLatin1 is like [Parse], but always decodes the text as ISO 8859-1, as Kafka and ZooKeeper
-// do with the file that they start with: a UTF-8 "ü" in a password is two characters to them.
-func ParseLatin1(text string) (map[string]string, error) { return Parse(latin1(text)) }
-
 // LineOf returns the number of the last line that sets key, or 0 if there is none.
 func LineOf(text, key string) (found int) {
 	for number, line := range logicalLines(text) {
@@ -43,14 +44,6 @@ func LineOf(text, key string) (found int) {
 		}
 	}
 	return found
-}
-
-func latin1(text string) string {
-	var b strings.Builder
-	for i := range len(text) {
-		b.WriteRune(rune(text[i]))
-	}
-	return b.String()
 }
 
 // whitespace holds the characters that Properties.load treats as whitespace within a line.

@@ -23,7 +23,7 @@ func TestParse_MatchesJava(t *testing.T) {
 		{"other line endings", "a=1\r\nb=2\rc=3", map[string]string{"a": "1", "b": "2", "c": "3"}},
 		{"escapes", `a\ b\=\:c=\t\n\\\z\u00e9\ud83d\ude00`, map[string]string{"a b=:c": "\t\n\\zé😀"}},
 		{"ISO 8859-1", "a=\xe9", map[string]string{"a": "é"}},
-		{"UTF-8", "a=é", map[string]string{"a": "é"}},
+		{"UTF-8 is read as ISO 8859-1", "a=é", map[string]string{"a": "Ã©"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if got, err := Parse(c.text); err != nil || !maps.Equal(got, c.want) {

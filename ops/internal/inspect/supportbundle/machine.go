@@ -61,7 +61,7 @@ func readSecrets(ctx context.Context, s *opsconn.Session, name string) (secrets 
 	}
 	for line := range strings.FieldsSeq(string(out.Stdout)) {
 		text, decodeErr := base64.StdEncoding.DecodeString(line)
-		settings, parseErr := properties.Parse(string(text))
+		settings, parseErr := properties.ParseUTF8(string(text))
 		if decodeErr != nil || parseErr != nil { // the cause could quote a secret
 			err = errors.New("a secrets file is damaged")
 		}

@@ -20,6 +20,8 @@ import (
 	"strings"
 	"unicode"
 
+	"golang.org/x/text/transform"
+
 	"weir/provision/kafka/client/login"
 	"weir/provision/kafka/listener"
 	"weir/provision/machine/properties"
@@ -31,7 +33,7 @@ type Config struct {
 	// Bootstrap lists at least one host:port address.
 	Bootstrap []string
 	Identity  login.Identity
-	// Warnings name the security settings that have no effect in ops.
+	// Warnings name the security settings that have no effect in ops, or a doubtful encoding.
 	Warnings []string
 }
 
@@ -51,18 +53,24 @@ func Load(path, servers string) (Config, error) {
 }
 
 func loadFile(path, servers string) (c Config, err error) {
-	var text string
+	var file string
 	if path != "" {
-		if text, err = readFile(path); err != nil {
+		if file, err = readRaw(path); err != nil {
 			return c, fmt.Errorf("cannot read the client configuration: %w", err)
 		}
 	}
+	text := decode(file, transform.Nop)
 	if stack := (stackConfig{}); json.Unmarshal([]byte(text), &stack) == nil {
 		return stack.load(servers)
 	}
-	s, err := parse(text)
+	s, err := parse(file)
 	if err == nil {
 		c, err = s.config(filepath.Dir(path), servers)
+	}
+	if doubt := s.checkEncoding(); doubt != nil && err != nil {
+		err = fmt.Errorf("%w; %w", err, doubt)
+	} else if doubt != nil { // Java accepts the file, and so may a broker whose own file has the same mistake
+		c.Warnings = append(c.Warnings, doubt.Error())
 	}
 	if errors.Is(err, listener.ErrInvalidJAAS) {
 		err = fmt.Errorf("line %d: %w", properties.LineOf(text, jaasConfig), err)

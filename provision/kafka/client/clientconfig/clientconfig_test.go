@@ -19,7 +19,7 @@ security.protocol=SASL_SSL
 sasl.mechanism=SCRAM-SHA-512
 sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required \
     username="shop" \
-    password="s3cr\\"t\\\\ ü;=#";
+    password="s3cr\\"t\\\\ \u00fc;=#";
 group.id=shop
 `
 	librdkafkaFile = `bootstrap.servers=a:9096,b:9096
@@ -81,8 +81,8 @@ func TestLoad_SameResultForEveryForm(t *testing.T) {
 
 func TestLoad_Syntax(t *testing.T) {
 	for name, c := range map[string]struct{ text, servers, want string }{
-		"ISO 8859-1":            {text: strings.ReplaceAll(javaFile, "ü", "\xfc"), want: parsed},
-		"Unicode escape":        {text: strings.ReplaceAll(javaFile, "ü", `\u00fc`), want: parsed},
+		"ISO 8859-1":            {text: strings.ReplaceAll(javaFile, `\u00fc`, "\xfc"), want: parsed},
+		"marked as UTF-8":       {text: "\ufeff" + strings.ReplaceAll(javaFile, `\u00fc`, "ü"), want: parsed},
 		"Properties.store":      {text: strings.NewReplacer(":9", `\:9`, `name=`, `name\=`).Replace(javaFile), want: parsed},
 		"colon":                 {text: strings.Replace(javaFile, "protocol=", "protocol: ", 1), want: parsed},
 		"single quotes":         {text: strings.Replace(javaFile, `"shop"`, `'shop'`, 1), want: parsed},
@@ -94,6 +94,14 @@ func TestLoad_Syntax(t *testing.T) {
 		if got, err := Load(writeFile(t, t.TempDir(), "c", c.text), c.servers); err != nil || summary(got) != c.want {
 			t.Errorf("%s: got %s and %v, want %s", name, summary(got), err, c.want)
 		}
+	}
+}
+
+func TestLoad_ReadsUTF8AsJavaDoes(t *testing.T) {
+	c, err := Load(writeFile(t, t.TempDir(), "c", strings.ReplaceAll(javaFile, `\u00fc`, "ü")), "")
+	want := strings.Replace(parsed, "ü", "Ã¼", 1)
+	if err != nil || summary(c) != want || !strings.Contains(fmt.Sprint(c.Warnings), "seems to be UTF-8") {
+		t.Errorf("got %s, %q and %v, want %s and a warning", summary(c), c.Warnings, err, want)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
@@ -43,6 +44,11 @@ const maxFileBytes = 4 << 20
 
 // readFile removes a byte-order mark, and converts the content if the mark indicates UTF-16. No binary store starts with one.
 func readFile(path string) (string, error) {
+	content, err := readRaw(path)
+	return decode(content, transform.Nop), err
+}
+
+func readRaw(path string) (string, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return "", err
@@ -51,17 +57,23 @@ func readFile(path string) (string, error) {
 	content, err := io.ReadAll(io.LimitReader(f, maxFileBytes+1))
 	if len(content) > maxFileBytes {
 		return "", fmt.Errorf("%s is larger than %d MiB", path, maxFileBytes>>20)
-	} else if err == nil {
-		content, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), content)
 	}
 	return string(content), err
+}
+
+// decode converts a file to UTF-8, from the encoding of its byte-order mark if it has one.
+func decode(file string, unmarked transform.Transformer) string {
+	text, _, _ := transform.String(unicode.BOMOverride(unmarked), file) // invalid characters are replaced
+	return text
 }
 
 // settings holds a file's values without surrounding whitespace, which Java clients and kcat remove too.
 type settings map[string]string
 
 // parse reads Java's syntax, unless the settings are librdkafka's. In those files, a backslash is an ordinary character.
-func parse(text string) (settings, error) {
+// Java reads its files as ISO 8859-1, and librdkafka passes the bytes on.
+func parse(file string) (settings, error) {
+	text := decode(file, transform.Nop)
 	if strings.Contains(text, "\x00") {
 		return nil, errors.New("expected a properties file in UTF-8, ISO 8859-1, or UTF-16 with a byte-order mark")
 	}
@@ -74,7 +86,7 @@ func parse(text string) (settings, error) {
 	has := func(key string) bool { _, set := s[key]; return set }
 	if slices.ContainsFunc(javaOnly, has) || !slices.ContainsFunc(librdkafkaOnly, has) {
 		var err error
-		if s, err = properties.Parse(text); err != nil {
+		if s, err = properties.ParseUTF8(decode(file, charmap.ISO8859_1.NewDecoder())); err != nil {
 			line, _, _ := strings.Cut(err.Error(), ":") // the rest quotes the value
 			return nil, fmt.Errorf(`%s: invalid \u escape; write a backslash as \\`, line)
 		}
@@ -83,6 +95,20 @@ func parse(text string) (settings, error) {
 		s[key] = strings.TrimSpace(value)
 	}
 	return s, nil
+}
+
+// misdecoded matches a character in UTF-8 that was read as ISO 8859-1.
+var misdecoded = regexp.MustCompile(`[\x{c2}-\x{f4}][\x{80}-\x{bf}]`)
+
+// checkEncoding returns an error if a setting that ops uses seems to have been saved as UTF-8.
+func (s settings) checkEncoding() error {
+	for _, key := range supported {
+		if misdecoded.MatchString(s[key]) {
+			const format = `%s seems to be UTF-8, but Java reads this file as ISO 8859-1; write ü as \u00fc, for example`
+			return fmt.Errorf(format, key)
+		}
+	}
+	return nil
 }
 
 // checkNames rejects another spelling of a setting that is not set, such as KAFKA_SASL_USERNAME or consumer.security.protocol.

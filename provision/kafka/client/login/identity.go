@@ -35,7 +35,7 @@ type Identity struct {
 func newIdentity(settings, files map[string]string) (id Identity, err error) {
 	for key, value := range settings {
 		if reference := kafka.SecretReference.FindStringSubmatch(value); reference != nil {
-			secrets, err := properties.Parse(files[reference[1]])
+			secrets, err := properties.ParseUTF8(files[reference[1]])
 			if err != nil {
 				return id, fmt.Errorf("cannot parse secrets file %s", reference[1])
 			}
