@@ -1,7 +1,6 @@
 package console
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -135,7 +134,7 @@ func ProduceJVM(ctx context.Context, s *opsconn.Session, machine string, w Produ
 	if err != nil {
 		return Written{}, err
 	}
-	counted := &counter{in: &bomReader{in: bufio.NewReader(in)}}
+	counted := &counter{in: withoutBOM(in)}
 	_, err = s.Run(ctx, machine, remote.Script{
 		Step: "console producer", Text: toolSettings + opsconn.ProducerTool(s.Cluster, w.Topic, args...) + "\n", Stdin: counted, Limit: outputLimit, Root: s.Cluster.Kafka.LoginFrom() != "",
 		Line: func(string) {},

@@ -2,10 +2,11 @@ package console
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"io"
+	"os"
 
+	"golang.org/x/term"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 )
@@ -21,7 +22,7 @@ func (f Format) lines(ctx context.Context, in io.Reader) <-chan input {
 	out := make(chan input)
 	go func() {
 		defer close(out)
-		scanner := bufio.NewScanner(&bomReader{in: bufio.NewReader(in)})
+		scanner := bufio.NewScanner(withoutBOM(in))
 		scanner.Buffer(nil, lineLimit)
 		scanner.Split(f.split)
 		send := func(one input) bool {
@@ -44,37 +45,11 @@ func (f Format) lines(ctx context.Context, in io.Reader) <-chan input {
 	return out
 }
 
-// bomReader strips the byte order mark that Windows programs write, and converts the input to UTF-8 if the mark
-// indicates UTF-16. Input without a mark passes through unchanged.
-type bomReader struct {
-	in      *bufio.Reader
-	decoded io.Reader // nil until the first Read
-}
-
-func (u *bomReader) Read(p []byte) (int, error) {
-	if u.decoded == nil {
-		u.decoded = u.begin()
+// withoutBOM strips the byte order mark that Windows programs write, and converts the input to UTF-8 if the mark
+// indicates UTF-16. That waits for three bytes, so a terminal, which sends no mark, is read directly.
+func withoutBOM(in io.Reader) io.Reader {
+	if f, isFile := in.(*os.File); isFile && term.IsTerminal(int(f.Fd())) {
+		return in
 	}
-	return u.decoded.Read(p)
-}
-
-func (u *bomReader) begin() io.Reader {
-	switch {
-	case u.hasPrefix("\xef\xbb\xbf"):
-		_, _ = u.in.Discard(3) // cannot fail: the bytes were just peeked
-	case u.hasPrefix("\xff\xfe"), u.hasPrefix("\xfe\xff"):
-		return transform.NewReader(u.in, unicode.UTF16(unicode.LittleEndian, unicode.ExpectBOM).NewDecoder())
-	}
-	return u.in
-}
-
-// hasPrefix reports whether the input starts with mark. It peeks one byte at a time, so that it does not block
-// on a short line typed at a terminal.
-func (u *bomReader) hasPrefix(mark string) bool {
-	for n := 1; n <= len(mark); n++ {
-		if got, _ := u.in.Peek(n); !bytes.Equal(got, []byte(mark[:n])) {
-			return false
-		}
-	}
-	return true
+	return transform.NewReader(in, unicode.BOMOverride(transform.Nop))
 }

@@ -3,6 +3,7 @@ package console
 import (
 	"errors"
 	"io"
+	"os"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -96,15 +97,27 @@ func TestWriter_SkipsBlankLines(t *testing.T) {
 	}
 }
 
-func TestLines_DoesNotBlockOnShortLine(t *testing.T) {
+func TestLines_DoesNotWaitForLaterLines(t *testing.T) {
 	typed, in := io.Pipe()
 	defer in.Close()
 	all := Format{}.lines(t.Context(), typed)
-	for _, line := range []string{"", "a", "b"} {
+	for _, line := range []string{"ab", "", "a"} {
 		go in.Write([]byte(line + "\n"))
 		if one := <-all; string(one.text) != line {
 			t.Errorf("got %q, want %q", one.text, line)
 		}
+	}
+}
+
+// The first line from a terminal can be shorter than a byte order mark.
+func TestWithoutBOM_ReadsTerminalDirectly(t *testing.T) {
+	terminal, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer terminal.Close()
+	if got := withoutBOM(terminal); got != io.Reader(terminal) {
+		t.Errorf("got a %T, want the terminal", got)
 	}
 }
 
