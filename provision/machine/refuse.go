@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"weir/provision/message/phrase"
 )
 
 // Refusal is an error that lists the reasons why a machine must not be changed.
@@ -104,7 +105,7 @@ func Refuse(name string, want State, is Observed) error {
 			continue // the free space was measured on the wrong disk
 		}
 		if free, ok := is.Free[s.Path]; ok && free < s.Bytes && !alreadyInstalled(want, is, s.Path) {
-			reject(CheckSpace, "at least "+Size(s.Bytes), "free up space or mount a larger disk", "%s has only %s free", s.Path, Size(free))
+			reject(CheckSpace, "at least "+phrase.Bytes(s.Bytes), "free up space or mount a larger disk", "%s has only %s free", s.Path, phrase.Bytes(free))
 		}
 	}
 	for _, path := range want.Requires.Files {
@@ -144,12 +145,4 @@ func alreadyInstalled(want State, is Observed, path string) bool {
 	}
 	_, ok := is.Directories[path]
 	return ok && slices.ContainsFunc(want.Directories, func(d Directory) bool { return d.Path == path && d.Data })
-}
-
-// Size formats a byte count for display, such as "64 MiB" or "1.5 GiB".
-func Size(bytes int64) string {
-	if bytes < 1<<30 {
-		return fmt.Sprintf("%d MiB", bytes>>20)
-	}
-	return fmt.Sprintf("%.1f GiB", float64(bytes)/(1<<30))
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"weir/provision/machine"
+	"weir/provision/message/phrase"
 	"weir/provision/remote"
 	"weir/provision/remote/reply"
 )
@@ -165,7 +166,7 @@ func describeArchitecture(s observation, r *Result) { r.note(s, "%s", s.observed
 
 func describeSpace(s observation, r *Result) {
 	for _, path := range sortedKeys(s.observed.Free) {
-		r.note(s, "%s has %s free", path, machine.Size(s.observed.Free[path]))
+		r.note(s, "%s has %s free", path, phrase.Bytes(s.observed.Free[path]))
 	}
 }
 

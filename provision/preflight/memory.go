@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"weir/provision/machine"
+	"weir/provision/message/phrase"
 )
 
 // checkMemory compares heap sizes with the available memory. Containers share the memory of their host, so
@@ -30,7 +31,7 @@ func checkMemory(seen []observation, r *Result) {
 // checkHeap recommends leaving half of the memory to the page cache, from which Kafka serves recent records to
 // consumers. See "Don't fear the filesystem!" in the Kafka documentation.
 func checkHeap(s observation, heap int64, whose string, r *Result) {
-	found := fmt.Sprintf("%s use %s of %s memory", whose, machine.Size(heap), machine.Size(s.probe.memory))
+	found := fmt.Sprintf("%s use %s of %s memory", whose, phrase.Bytes(heap), phrase.Bytes(s.probe.memory))
 	switch {
 	case s.probe.memory == 0:
 	case heap > s.probe.memory:
@@ -38,7 +39,7 @@ func checkHeap(s observation, heap int64, whose string, r *Result) {
 	case heap > s.probe.memory/2:
 		r.advise(s, found, "at most half of the memory, leaving the rest for the page cache", "add memory, or lower kafka.heap (this applies to all brokers)")
 	case heap == 0:
-		r.note(s, "%s memory; heaps are sized automatically", machine.Size(s.probe.memory))
+		r.note(s, "%s memory; heaps are sized automatically", phrase.Bytes(s.probe.memory))
 	default:
 		r.note(s, "%s", found)
 	}
@@ -60,7 +61,7 @@ func checkSwap(s observation, r *Result) {
 			value = c.Value
 		}
 	}
-	swap := machine.Size(s.probe.swap)
+	swap := phrase.Bytes(s.probe.swap)
 	if n, err := strconv.Atoi(value); err == nil && n > maxSwappiness {
 		r.advise(s, fmt.Sprintf("%s of swap is enabled and vm.swappiness is not set to %d or lower", swap, maxSwappiness),
 			"no swapping of Kafka or ZooKeeper processes", "run swapoff -a on the machine, or use the default os.swappiness (this applies to all machines)")
