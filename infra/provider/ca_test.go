@@ -16,6 +16,7 @@ import (
 	"weir/infra/provider/internal/lifecycle"
 	"weir/provision/fleet"
 	"weir/provision/kafka/security/certificate"
+	"weir/provision/network/networktest"
 	"weir/provision/release"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
@@ -52,7 +53,13 @@ func (s *caStack) provider(o Options) integration.Server {
 	s.Helper()
 	pool := remote.NewPool(remote.WithDialer(remotetest.LoopbackDialer{}))
 	s.Cleanup(func() { _ = pool.Close() })
-	provider, err := New(&Env{Fleet: &fleet.Fleet{Pool: pool}, Store: &release.Store{Dir: s.TempDir()}, Runs: &Runs{Root: s.dir}, Options: o})
+	env := &Env{
+		Fleet: &fleet.Fleet{Pool: pool},
+		Store: &release.Store{Dir: s.TempDir()}, Runs: &Runs{Root: s.dir},
+		Options: o,
+	}
+	env.Network = networktest.New(s)
+	provider, err := New(env)
 	if err != nil {
 		s.Fatal(err)
 	}

@@ -42,8 +42,6 @@ type Env struct {
 	containers     containers
 	sshConfig      sharedSSHConfig
 	passwordChecks passwordChecks
-	// ownsNetwork is true if Close must close the network.
-	ownsNetwork bool
 }
 
 // Options holds the settings of one ops run. When the pulumi CLI runs the provider, a few of them come from
@@ -63,7 +61,7 @@ type Options struct {
 	Pinned []remote.Host
 	// Hosts holds all machines of the current stack file, including containers.
 	Hosts []remote.Host
-	// Network holds the connections of the command, which outlive the provider. If it is nil, the provider has its own.
+	// Network holds the connections, which outlive the provider. It is required.
 	Network *network.Network
 	// TimeoutFactor multiplies the timeouts for requests to machines and brokers. Zero means 1.
 	TimeoutFactor float64
@@ -86,10 +84,6 @@ type Options struct {
 
 // connect gives the provider its connections to the machines.
 func (e *Env) connect() {
-	if e.Network == nil {
-		e.Network = network.New()
-		e.ownsNetwork = true
-	}
 	dialer := remote.WithContainerCheck(&net.Dialer{}, e.containers.state)
 	e.Fleet = &fleet.Fleet{
 		Pool:       e.Network.Machines(remote.WithDialer(dialer), remote.WithPinned(e.Pinned)),
@@ -108,9 +102,8 @@ func (e *Env) root() string {
 
 // clients returns the source of the clusters' admin clients.
 func (e *Env) clients() adminpool.Clients {
-	n := cmp.Or(e.Network, new(network.Network))
-	direct := remote.WithContainerCheck(cmp.Or(e.Direct, n.Direct()), e.containers.state)
-	return adminpool.Clients{Fleet: e.Fleet, Direct: direct, Network: n, Cache: &e.admins}
+	direct := remote.WithContainerCheck(cmp.Or(e.Direct, e.Network.Direct()), e.containers.state)
+	return adminpool.Clients{Fleet: e.Fleet, Direct: direct, Network: e.Network, Cache: &e.admins}
 }
 
 // machines returns the machines in Hosts, without connecting to them.
@@ -121,14 +114,8 @@ func (e *Env) machines() (all []remote.Runner) {
 	return all
 }
 
-// Close closes the clients, the run logs and, unless it belongs to the command, the network.
-func (e *Env) Close() error {
-	err := errors.Join(e.client.close(), e.admins.Close(), e.Runs.Close())
-	if e.ownsNetwork {
-		err = errors.Join(err, e.Network.Close())
-	}
-	return err
-}
+// Close closes the clients and the run logs.
+func (e *Env) Close() error { return errors.Join(e.client.close(), e.admins.Close(), e.Runs.Close()) }
 
 // Runs records the provider's activity.
 type Runs = recorder.Runs

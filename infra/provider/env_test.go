@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"weir/provision/network/networktest"
 )
 
 func TestOpen_RecordsFirstUpdateInIgnoredDirectory(t *testing.T) {
@@ -12,7 +13,7 @@ func TestOpen_RecordsFirstUpdateInIgnoredDirectory(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(root, "Pulumi.yaml"), []byte("name: shop\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	_, env, err := open(Options{}, PulumiCLI, plainCLI)
+	_, env, err := open(Options{Network: networktest.New(t)}, PulumiCLI, plainCLI)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
 	"weir/provision/fleet"
+	"weir/provision/network/networktest"
 	"weir/provision/release"
 )
 
@@ -21,7 +22,13 @@ func TestCheck_LocksAPatchReleaseInTheProject(t *testing.T) {
 		t.Fatal(err)
 	}
 	check := func(kind, maven string) (digest, failure string) {
-		provider, err := New(&Env{Fleet: &fleet.Fleet{}, Store: &release.Store{Dir: t.TempDir(), Maven: maven}, Options: Options{Project: project}})
+		env := &Env{
+			Fleet:   &fleet.Fleet{},
+			Store:   &release.Store{Dir: t.TempDir(), Maven: maven},
+			Options: Options{Project: project},
+		}
+		env.Network = networktest.New(t)
+		provider, err := New(env)
 		if err != nil {
 			t.Fatal(err)
 		}

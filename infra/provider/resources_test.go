@@ -7,6 +7,7 @@ import (
 
 	"weir/provision/component/catalog"
 	"weir/provision/message/hint"
+	"weir/provision/network/networktest"
 )
 
 func TestDescriptors_MatchCatalog(t *testing.T) {
@@ -29,6 +30,7 @@ var plainCLI = CLI{Render: func(text string, _ hint.Target) string { return text
 
 func registered(t *testing.T, env *Env) *Env {
 	t.Helper()
+	env.Network = networktest.New(t)
 	if err := env.register(); err != nil {
 		t.Fatal(err)
 	}

@@ -19,6 +19,7 @@ import (
 	"weir/provision/fleet"
 	"weir/provision/kafka/data/expiry"
 	"weir/provision/kafka/kafkatest"
+	"weir/provision/network/networktest"
 	"weir/provision/remote"
 	"weir/provision/workstation/consent"
 )
@@ -89,6 +90,7 @@ func serveUntil(ctx context.Context, t *testing.T) integration.Server {
 
 func serveEnv(ctx context.Context, t *testing.T, env *Env) integration.Server {
 	t.Helper()
+	env.Network = networktest.New(t)
 	provider, err := New(env)
 	if err != nil {
 		t.Fatal(err)

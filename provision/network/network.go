@@ -15,8 +15,7 @@ import (
 	"weir/provision/remote/timeout"
 )
 
-// Network holds the connections. It is safe for concurrent use. The zero value has only routes and direct
-// connections.
+// Network holds the connections. It is safe for concurrent use. Create it with [New].
 type Network struct {
 	// Routes remembers which addresses need a tunnel.
 	remote.Routes

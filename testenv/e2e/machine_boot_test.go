@@ -14,6 +14,7 @@ import (
 
 	"weir/infra/provider"
 	"weir/provision/fleet"
+	"weir/provision/network/networktest"
 	"weir/provision/remote"
 	"weir/testenv"
 )
@@ -22,6 +23,7 @@ import (
 func providerServer(ctx context.Context, t *testing.T) integration.Server {
 	t.Helper()
 	env := &provider.Env{Fleet: &fleet.Fleet{Pool: remote.NewPool()}}
+	env.Network = networktest.New(t)
 	t.Cleanup(func() { _ = env.Close() })
 	all, err := provider.New(env)
 	if err != nil {

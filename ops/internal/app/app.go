@@ -41,7 +41,7 @@ type App struct {
 	TimeoutFactor string
 	// Args holds the command-line arguments after "ops".
 	Args []string
-	// Network holds the command's connections. If it is nil, each part of the command opens its own.
+	// Network holds the command's connections.
 	Network *network.Network
 	// Dir replaces [ProjectDir], and Operate the Pulumi engine. Only tests set them.
 	Dir     string

@@ -38,7 +38,7 @@ func (a *App) clientSession(ctx context.Context) (*opsconn.Session, error) {
 	if err != nil {
 		return nil, exit.Usage(err)
 	}
-	return opsconn.OpenClient(ctx, c.Bootstrap, c.Identity)
+	return opsconn.OpenClient(ctx, a.Network, c.Bootstrap, c.Identity)
 }
 
 // uncheckedWithoutStack precedes every change by a client.

@@ -25,7 +25,7 @@ func TestConfirm_RequiresConsent(t *testing.T) {
 		{"no terminal", app.Consent{}, "", false, "pass --yes"},
 		{"dry run overrides --yes", app.Consent{Yes: true, DryRun: true}, "", false, ""},
 	} {
-		a, _ := apptest.WithInput(c.input)
+		a, _ := apptest.WithInput(t, c.input)
 		got, err := a.Confirm(&c.consent, "change it")
 		if got != c.want || (err == nil) != (c.err == "") || err != nil && !strings.Contains(err.Error(), c.err) {
 			t.Errorf("%s: got %t, %v; want %t, %q", c.name, got, err, c.want, c.err)
@@ -53,7 +53,7 @@ func TestConfirmDeclared_RequiresSecondConfirmation(t *testing.T) {
 		{"yes typed instead of the topic name", "clicks", app.Consent{}, "yes\n", "no changes were made"},
 		{"dry run only warns", "clicks", app.Consent{DryRun: true}, "", ""},
 	} {
-		a, stderr := apptest.WithInput(c.input)
+		a, stderr := apptest.WithInput(t, c.input)
 		err := a.ConfirmDeclared(&c.consent, cluster, c.topic, "do it there")
 		if (err == nil) != (c.err == "") || err != nil && !strings.Contains(err.Error(), c.err) {
 			t.Errorf("%s: got %v, want %q", c.name, err, c.err)

@@ -29,7 +29,7 @@ func (a *App) ReturnedMachines(ctx context.Context, lost []state.Lost) []string 
 		ctx, cancel := timeout.Limit(ctx, lostDialTimeout)
 		defer cancel()
 		port := strconv.Itoa(cmp.Or(m.Connection.Port, remote.DefaultPort))
-		conn, err := a.Connections().Direct().DialContext(ctx, "tcp", net.JoinHostPort(m.Connection.Address, port))
+		conn, err := a.Network.Direct().DialContext(ctx, "tcp", net.JoinHostPort(m.Connection.Address, port))
 		if err != nil {
 			return ""
 		}

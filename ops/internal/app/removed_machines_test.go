@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"weir/ops/internal/drive/state"
+	"weir/provision/network/networktest"
 )
 
 func TestReturnedMachines_ReportedOnlyWhenReachable(t *testing.T) {
@@ -22,14 +23,15 @@ func TestReturnedMachines_ReportedOnlyWhenReachable(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got := new(App).ReturnedMachines(t.Context(), s.Lost())
+	a := &App{Network: networktest.New(t)}
+	got := a.ReturnedMachines(t.Context(), s.Lost())
 	if len(got) != 1 || !strings.HasPrefix(got[0], "m3 was removed from the stack while unreachable") || !strings.Contains(got[0], "weir-kafka.service, weir-node.service") {
 		t.Errorf("it answers: got %q, want it named once, with all that is left there", got)
 	}
 	if err := sshd.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if got := new(App).ReturnedMachines(t.Context(), s.Lost()); len(got) != 0 {
+	if got := a.ReturnedMachines(t.Context(), s.Lost()); len(got) != 0 {
 		t.Errorf("it is still off: got %q, want nothing", got)
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
 	"weir/provision/kafka/client/adminapi"
-	"weir/provision/network"
 	"weir/provision/remote/timeout"
 )
 
@@ -21,14 +20,6 @@ const (
 	// with many partitions, and all replicas must then be created.
 	ChangeTimeout = 90 * time.Second
 )
-
-// Connections returns the command's network.
-func (a *App) Connections() *network.Network {
-	if a.Network == nil {
-		return network.New()
-	}
-	return a.Network
-}
 
 // Connection returns the options for connecting to the cluster.
 func (a *App) Connection() opsconn.Options {

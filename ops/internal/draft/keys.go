@@ -44,11 +44,9 @@ func ConfirmKeys(console *ui.Console, offers []OfferedKey) (bool, error) {
 const scanTimeout = 10 * time.Second
 
 // ScanKey fetches a machine's host key, through its jump hosts if it has any. The error names the machine.
-func ScanKey(ctx context.Context, h remote.Host) (OfferedKey, error) {
+func ScanKey(ctx context.Context, machines remote.Machines, h remote.Host) (OfferedKey, error) {
 	ctx, cancel := timeout.Limit(ctx, scanTimeout)
 	defer cancel()
-	pool := remote.NewPool()
-	defer pool.Close()
-	key, err := pool.ScanKey(ctx, h)
+	key, err := machines.ScanKey(ctx, h)
 	return OfferedKey{Name: h.Name, Address: h.Address, key: key}, err
 }

@@ -76,7 +76,7 @@ func TestMove_IncludesOtherStacksInBackend(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return s
+		return connected(t, s)
 	}
 	s, _ := newStack(t, p, declare)
 	if _, err := s.Up(t.Context(), nil); err != nil {

@@ -24,6 +24,7 @@ import (
 	"weir/ops/internal/drive"
 	"weir/ops/internal/drive/event"
 	"weir/ops/internal/drive/statestore"
+	"weir/provision/network/networktest"
 )
 
 const (
@@ -82,7 +83,11 @@ func newStack(t *testing.T, p drive.Project, program pulumi.RunFunc) (*drive.Sta
 	if err != nil {
 		t.Fatal(err)
 	}
-	return s, &notes
+	return connected(t, s), &notes
+}
+
+func connected(t *testing.T, s *drive.Stack) *drive.Stack {
+	return s.With(func(o *drive.Options) { o.Network = networktest.New(t) })
 }
 
 // declare is a minimal program that exports a cluster, as the real program does.

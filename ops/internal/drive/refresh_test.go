@@ -53,6 +53,7 @@ func TestRefresh_ResolvesOtherStacksOutputs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	other = connected(t, other)
 	s, _ := newStack(t, p, func(ctx *pulumi.Context) error {
 		_, err := pulumi.NewStackReference(ctx, "organization/weir/net", nil)
 		return errors.Join(err, declare(ctx))

@@ -9,6 +9,7 @@ import (
 	"weir/ops/internal/drive/state"
 	"weir/provision/kafka/data/topics"
 	"weir/provision/kafka/kafkatest"
+	"weir/provision/network/networktest"
 )
 
 func TestStack_RecordsTopicIDs(t *testing.T) {
@@ -25,6 +26,7 @@ func TestStack_RecordsTopicIDs(t *testing.T) {
 		return ctx.RegisterResource(state.TopicType, "t", pulumi.ToMap(inputs), &pulumi.CustomResourceState{})
 	}, func(string) {})
 	must(s, err)
+	s = s.With(func(o *Options) { o.Network = networktest.New(t) })
 	edit := func(change func(resource state.Object)) {
 		must(s.Store.Edit(ctx, func(d state.Object) bool {
 			for _, r := range d["resources"].([]any) {

@@ -34,7 +34,7 @@ func TestDoctor_ReportsUndecryptableSecrets_WithPulumi(t *testing.T) {
 		if err := os.WriteFile(p.StackFile("demo"), []byte(file), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		a, _ := apptest.WithInput("")
+		a, _ := apptest.WithInput(t, "")
 		a.Stack = "demo"
 		var r doctor.Report
 		if _, _, err := (commands{a}).loadCluster(t.Context(), &r); err != nil {

@@ -89,7 +89,7 @@ func (a commands) openCalculator(ctx context.Context, s *opsconn.Session, job in
 		return hint.Wrap(fmt.Errorf("job %s has no web UI", calculator.Job.Name), "show the most popular pages with `ops top`")
 	}
 	page := calculator.Job.Page
-	if page == nil || a.Via != "" || s.Cluster.Published() || !top.Reachable(ctx, &net.Dialer{}, page.Address) {
+	if page == nil || a.Via != "" || s.Cluster.Published() || !top.Reachable(ctx, a.Network.Direct(), page.Address) {
 		return a.forwardPage(ctx, calculator, port, browser)
 	}
 	if page.Access == config.Public {

@@ -15,6 +15,7 @@ import (
 	"weir/ops/internal/inspect/verify"
 	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
+	"weir/provision/network/networktest"
 	"weir/provision/remote"
 	"weir/provision/remote/timeout"
 )
@@ -45,13 +46,18 @@ func TestVerifyUntil_ExtendsTimeoutsOnSlowMachine(t *testing.T) {
 		t.Run(c.delay.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				cluster := inventory.Cluster{Name: "prod", Machines: []inventory.Machine{{Name: "a", Address: "127.0.0.1"}}}
-				session, err := opsconn.Open(t.Context(), cluster, opsconn.Options{OnlySSH: true,
-					Connect: func(context.Context, remote.Host) (opsconn.Connection, error) { return slowMachine(c.delay), nil }})
+				session, err := opsconn.Open(t.Context(), cluster, opsconn.Options{
+					Network: networktest.New(t),
+					OnlySSH: true,
+					Connect: func(context.Context, remote.Host) (opsconn.Connection, error) {
+						return slowMachine(c.delay), nil
+					},
+				})
 				if err != nil {
 					t.Fatal(err)
 				}
 				defer session.Close()
-				a, output := apptest.WithInput("")
+				a, output := apptest.WithInput(t, "")
 				a.Console.Out = output
 				began := time.Now()
 				code, err := commands{a}.verifyUntil(t.Context(), session, verifyFlags{

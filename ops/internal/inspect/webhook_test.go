@@ -17,6 +17,7 @@ import (
 	"weir/ops/internal/inspect/verify"
 	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
+	"weir/provision/network/networktest"
 	"weir/provision/remote"
 	"weir/testenv/child"
 )
@@ -71,9 +72,12 @@ func TestVerifyUntil_PostsOnceWhenItGivesUp(t *testing.T) {
 				ctx, interrupt := context.WithCancel(t.Context())
 				defer interrupt()
 				cluster := inventory.Cluster{Name: "prod", Machines: []inventory.Machine{{Name: "a", Address: "127.0.0.1"}}}
-				session, err := opsconn.Open(ctx, cluster, opsconn.Options{Connect: func(context.Context, remote.Host) (opsconn.Connection, error) {
-					return nil, errors.New("the machine is down")
-				}})
+				session, err := opsconn.Open(ctx, cluster, opsconn.Options{
+					Network: networktest.New(t),
+					Connect: func(context.Context, remote.Host) (opsconn.Connection, error) {
+						return nil, errors.New("the machine is down")
+					},
+				})
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -81,7 +85,7 @@ func TestVerifyUntil_PostsOnceWhenItGivesUp(t *testing.T) {
 				if c.interrupted {
 					interrupt()
 				}
-				a, stderr := apptest.WithInput("")
+				a, stderr := apptest.WithInput(t, "")
 				code, err := commands{a}.verifyUntil(ctx, session, verifyFlags{
 					options: verify.Options{Only: []string{"machines"}, Timeout: 200 * time.Millisecond},
 					format:  "table", interval: 20 * time.Millisecond, webhook: webhook(server.URL),

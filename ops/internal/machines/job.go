@@ -131,7 +131,7 @@ func (a commands) job(ctx context.Context, v jobVerb, name string, consent *app.
 
 // changeJob applies a verb to a job's service while holding the machine's lock. It also awaits a rebuild's outcome.
 func (a commands) changeJob(ctx context.Context, v jobVerb, j inventory.Job, m inventory.Machine, log *runlog.Log) error {
-	pool := a.Connections().Machines(opsconn.Interactive())
+	pool := a.Network.Machines(opsconn.Interactive())
 	plan := machine.Plan{Machine: m.Name}
 	for _, action := range v.actions {
 		plan.Steps = append(plan.Steps, machine.Step{Phase: machine.Switch, Action: action, Kind: "service", Target: j.Unit})

@@ -171,7 +171,7 @@ func (a commands) outsideRestart(ctx context.Context, s *opsconn.Session, do fun
 		return do(ctx)
 	}
 	f := newFleet(a.App)
-	f.Pool = a.Connections().Machines(opsconn.Interactive())
+	f.Pool = a.Network.Machines(opsconn.Interactive())
 	hosts := hostsOf(s, slices.Collect(maps.Keys(s.Cluster.Kafka.Brokers)))
 	names := slices.Sorted(maps.Keys(hosts))
 	for i, err := range parallel.Map(names, func(name string) error { return f.Pool.Connect(ctx, hosts[name]) }) {

@@ -113,5 +113,5 @@ func (r Rebuild) rebuild(ctx context.Context, b reclaim.Broker, plan reclaim.Pla
 
 // newFleet has the default SSH timeouts, because a session's short ones are meant for interactive queries.
 func newFleet(a *app.App) *fleet.Fleet {
-	return &fleet.Fleet{Pool: a.Connections().Machines(), Holder: runlog.Begin{}.WithCurrentProcess().Holder()}
+	return &fleet.Fleet{Pool: a.Network.Machines(), Holder: runlog.Begin{}.WithCurrentProcess().Holder()}
 }

@@ -34,7 +34,7 @@ func (noTunnel) DialContext(context.Context, string, string) (net.Conn, error) {
 }
 
 func TestExec_IsLoggedWithoutSecretsOrOutput(t *testing.T) {
-	a, _ := apptest.WithInput("")
+	a, _ := apptest.WithInput(t, "")
 	a.Inventory = filepath.Join(t.TempDir(), "inventory.json")
 	const cluster = `{"name": "lab", "machines": [{"name": "a", "address": "127.0.0.1",
 		"host": {"name": "a", "address": "127.0.0.1", "password": "ssh-marker", "insecureIgnoreHostKey": true}}]}`
@@ -71,7 +71,7 @@ func TestExec_IsLoggedWithoutSecretsOrOutput(t *testing.T) {
 }
 
 func TestSession_DoesNotBlockChanges(t *testing.T) {
-	a, _ := apptest.WithInput("")
+	a, _ := apptest.WithInput(t, "")
 	a.Inventory = filepath.Join(t.TempDir(), "inventory.json")
 	if err := os.WriteFile(a.Inventory, []byte(`{"name": "lab"}`), 0o600); err != nil {
 		t.Fatal(err)

@@ -64,7 +64,7 @@ func (a commands) ssh(ctx context.Context, name string, command []string) error 
 
 // shell runs a command line, or a shell if it is empty, and returns its exit code.
 func (a commands) shell(ctx context.Context, host remote.Host, line string) (int, error) {
-	client, err := a.Connections().Pool(opsconn.Interactive()).Get(ctx, host)
+	client, err := a.Network.Pool(opsconn.Interactive()).Get(ctx, host)
 	if err != nil {
 		return 0, err
 	}

@@ -3,22 +3,19 @@ package opsconn
 import (
 	"context"
 	"maps"
-	"net"
 	"slices"
 
 	"weir/provision/inventory"
 	"weir/provision/kafka/client/appclient"
 	"weir/provision/kafka/client/login"
 	"weir/provision/network"
-	"weir/provision/remote"
 )
 
 // OpenClient connects to any Kafka cluster with an application's credentials, and describes it from the first bootstrap server
 // that responds. The session's Cluster declares no machines or topics, and names each broker by its advertised address.
 // The caller must call Close.
-func OpenClient(ctx context.Context, bootstrap []string, id login.Identity) (*Session, error) {
-	s := &Session{identity: &id, routes: new(remote.Routes)}
-	s.opts = Options{Network: new(network.Network), Direct: &net.Dialer{}}
+func OpenClient(ctx context.Context, n *network.Network, bootstrap []string, id login.Identity) (*Session, error) {
+	s := &Session{identity: &id, routes: &n.Routes, opts: Options{Network: n, Direct: n.Direct()}}
 	k, err := appclient.Discover(ctx, s.Access(), bootstrap, id)
 	if err != nil {
 		return nil, err

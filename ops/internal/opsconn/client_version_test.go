@@ -11,6 +11,7 @@ import (
 	"weir/provision/kafka/client/login"
 	"weir/provision/kafka/client/rawrequest"
 	"weir/provision/message/hint"
+	"weir/provision/network/networktest"
 	"weir/provision/remote/remotetest"
 )
 
@@ -21,7 +22,7 @@ func TestOpenClient_NamesOldestSupportedKafka(t *testing.T) {
 			_, _ = conn.Write(slices.Concat([]byte{0, 0, 0, 10}, request[4:8], []byte{0, byte(sarama.ErrUnsupportedVersion), 0, 0, 0, 0}))
 		}
 	})
-	_, err := OpenClient(t.Context(), []string{address}, login.Identity{Plain: true})
+	_, err := OpenClient(t.Context(), networktest.New(t), []string{address}, login.Identity{Plain: true})
 	if want := "requires Kafka 2.4 or later"; err == nil || !strings.Contains(hint.Message(err), want) {
 		t.Errorf("got %v, want %q", err, want)
 	}

@@ -44,6 +44,9 @@ func (s *Session) DialBroker(ctx context.Context, address string, negotiates boo
 
 // brokers returns the dialer for Kafka that does not compare the cluster ID.
 func (s *Session) brokers() idle.Dialer {
+	if s.IsClient() { // no scope is for an application's credentials
+		return idle.Dialer{Dialer: s}
+	}
 	scope := network.Plaintext
 	if k := s.Cluster.Kafka; k != nil && (k.TLS != nil || k.Login != "") {
 		scope = network.Operator
@@ -52,6 +55,12 @@ func (s *Session) brokers() idle.Dialer {
 		scope += " via " + s.opts.Via
 	}
 	return s.opts.Network.Brokers(s, scope)
+}
+
+// From returns a dialer for an address outside the cluster. It connects from this host if it can, and otherwise from a
+// machine.
+func (s *Session) From(machine string) remote.Dialer {
+	return s.routes.Via(s.opts.Direct, s.On(machine))
 }
 
 // Tunneled reports whether the last connection to host:port needed an SSH tunnel.

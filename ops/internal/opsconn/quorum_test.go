@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"weir/provision/kafka/kafkatest"
+	"weir/provision/network/networktest"
 	"weir/provision/remote"
 )
 
@@ -15,7 +16,7 @@ func openNetwork(t *testing.T, roles ...kafkatest.Role) *Session {
 	t.Helper()
 	n := kafkatest.NewNetwork(t, roles...)
 	noSSH := func(context.Context, remote.Host) (Connection, error) { return nil, os.ErrDeadlineExceeded }
-	s, err := Open(t.Context(), n.Cluster, Options{Direct: n, Connect: noSSH})
+	s, err := Open(t.Context(), n.Cluster, Options{Network: networktest.New(t), Direct: n, Connect: noSSH})
 	if err != nil {
 		t.Fatal(err)
 	}

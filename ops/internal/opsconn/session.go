@@ -43,9 +43,9 @@ var errOnlySSH = errors.New("direct connections are disabled")
 // Connection is a connection to one machine. It runs scripts on the machine and dials from it.
 type Connection = remote.Connection
 
-// Options configure how a Session connects. The zero value is suitable for interactive use.
+// Options configure how a Session connects. Only Network is required.
 type Options struct {
-	// Network holds the connections of the command, which outlive the session. If nil, the session has its own.
+	// Network holds the connections of the command, which outlive the session.
 	Network *network.Network
 	// Connect opens the SSH connection to a machine. If nil, the network does.
 	Connect func(ctx context.Context, h remote.Host) (Connection, error)
@@ -72,7 +72,6 @@ type Session struct {
 	ctx             context.Context // canceled by Close; bounds work that outlives a call
 	cancel          context.CancelFunc
 	opts            Options
-	ownsNetwork     bool
 	routes          *remote.Routes
 	containerStates containerStates
 	tls             *tls.Config // verifies broker certificates; nil if brokers have none
@@ -119,14 +118,6 @@ func Open(ctx context.Context, c inventory.Cluster, opts Options) (*Session, err
 // connect completes the options that determine how the session reaches the machines.
 func (s *Session) connect() {
 	o := &s.opts
-	switch {
-	case o.Network != nil:
-	case o.Connect != nil:
-		o.Network = new(network.Network)
-	default:
-		o.Network = network.New()
-		s.ownsNetwork = true
-	}
 	containerState := s.containerStates.lookupFunc(s.Cluster, o.Container)
 	s.routes = &o.Network.Routes
 	switch {
@@ -156,14 +147,10 @@ func hosts(c inventory.Cluster) []remote.Host {
 	return all
 }
 
-// Close closes the clients and, unless it belongs to the command, the network.
+// Close closes the clients. The network belongs to the command.
 func (s *Session) Close() error {
 	s.cancel()
-	err := s.closeKafka()
-	if s.ownsNetwork {
-		err = errors.Join(err, s.opts.Network.Close())
-	}
-	return err
+	return s.closeKafka()
 }
 
 // Machine returns the connection to a machine, opening it on first use. If the machine is unreachable, the

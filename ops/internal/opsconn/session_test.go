@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"weir/provision/inventory"
+	"weir/provision/network/networktest"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
 )
@@ -44,6 +45,7 @@ func twoMachines() inventory.Cluster {
 
 func open(t *testing.T, c inventory.Cluster, o Options) *Session {
 	t.Helper()
+	o.Network = networktest.New(t)
 	s, err := Open(t.Context(), c, o)
 	if err != nil {
 		t.Fatal(err)

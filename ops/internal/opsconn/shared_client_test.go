@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/IBM/sarama"
+	"weir/provision/network/networktest"
 )
 
 // pausingLog makes Broker.Open pause before it takes its lock, to imitate a busy host. At that point, sarama validates
@@ -42,7 +43,7 @@ func TestClient_GetOffsetWhileAnotherGoroutineConnects(t *testing.T) {
 	c.Machines[0].Address, c.Machines[1].Address = "127.0.0.1", "127.0.0.1"
 	for range 20 {
 		ctx := withoutTimeouts(t)
-		s, err := Open(ctx, c, Options{})
+		s, err := Open(ctx, c, Options{Network: networktest.New(t)})
 		if err != nil {
 			t.Fatal(err)
 		}

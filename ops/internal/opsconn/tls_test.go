@@ -11,6 +11,7 @@ import (
 
 	"weir/provision/inventory"
 	"weir/provision/kafka/security/certificate"
+	"weir/provision/network/networktest"
 	"weir/provision/remote/remotetest"
 	"weir/testenv/child"
 )
@@ -51,7 +52,7 @@ func TestDialContext_UsesTLSWhenAvailable(t *testing.T) {
 			Name: "test", Machines: []inventory.Machine{{Name: "m1", Address: "127.0.0.1"}},
 			Kafka: &inventory.Kafka{Brokers: map[string]int32{"m1": 0}, Port: plain, TLS: &inventory.TLS{Port: 1, BrokersPort: c.port, Authority: c.ca}},
 		}
-		s, err := Open(t.Context(), cluster, Options{Direct: &net.Dialer{}})
+		s, err := Open(t.Context(), cluster, Options{Network: networktest.New(t), Direct: &net.Dialer{}})
 		if err != nil {
 			t.Fatal(err)
 		}

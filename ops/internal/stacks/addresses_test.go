@@ -33,7 +33,7 @@ func TestAddressBehindNAT(t *testing.T) {
 }
 
 func TestUseLocalAddresses_SkipsDuplicates(t *testing.T) {
-	a, shown := apptest.WithInput("")
+	a, shown := apptest.WithInput(t, "")
 	m := []config.Machine{{Address: "203.0.113.1"}, {Address: "203.0.113.2"}, {Address: "203.0.113.3"}}
 	commands{a}.useLocalAddresses(m, []string{"10.0.2.15", "10.0.2.15", "10.0.0.3"})
 	if m[0].SSHAddress+m[1].SSHAddress != "" || m[2].Address != "10.0.0.3" || m[2].SSHAddress != "203.0.113.3" || !strings.Contains(shown.String(), "also has") {
@@ -44,7 +44,7 @@ func TestUseLocalAddresses_SkipsDuplicates(t *testing.T) {
 func TestInspectMachines_ConnectsOnlyIfHostKeyIsKnown(t *testing.T) {
 	for _, known := range []bool{false, true} {
 		s := remotetest.Start(t, remotetest.Config{})
-		a, _ := apptest.WithInput("")
+		a, _ := apptest.WithInput(t, "")
 		a.Stack = "lab"
 		d := draft.Draft{
 			SSH:      config.SSH{User: "root", PrivateKeyFile: keyFile(t, s), KnownHosts: "/dev/null"},

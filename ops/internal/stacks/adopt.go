@@ -259,7 +259,7 @@ func refusal(problems problem.List) error {
 func (a commands) readWhenStarted(
 	ctx context.Context, machines []config.Machine, hosts map[string]remote.Host,
 ) (found []adopt.Machine, err error) {
-	pool := a.Connections().Machines()
+	pool := a.Network.Machines()
 	reported := false
 	err = rollout.Wait(ctx, timeout.Scaled(ctx, rollout.DefaultTimeout), func(ctx context.Context) error {
 		ctx, cancel := timeout.Limit(ctx, readTimeout)
@@ -290,7 +290,7 @@ func (a commands) confirmWithRetry(
 	once := func(context.Context) error {
 		ctx, cancel := timeout.Limit(ctx, readTimeout)
 		defer cancel()
-		problems, err = confirm(ctx, a.Connections(), hosts, found)
+		problems, err = confirm(ctx, a.Network, hosts, found)
 		return errors.Join(err, problems.Err())
 	}
 	if once(ctx) != nil && settling {

@@ -42,7 +42,7 @@ func (a commands) onKnownMachines(
 ) error {
 	ctx, cancel := timeout.Limit(ctx, detectTimeout)
 	defer cancel()
-	pool := a.Connections().Machines(opsconn.Interactive())
+	pool := a.Network.Machines(opsconn.Interactive())
 	return parallel.Each(knownMachines(config, root), func(i int) error { return do(ctx, i, pool.On(config.Host(root, config.Machines[i]))) })
 }
 

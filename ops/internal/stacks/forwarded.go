@@ -56,7 +56,7 @@ func (a commands) resolveForwarded(ctx context.Context, p drive.Project, d *draf
 	}
 	ctx, cancel := timeout.Limit(ctx, detectTimeout)
 	defer cancel()
-	pool := a.Connections().Machines(opsconn.Interactive())
+	pool := a.Network.Machines(opsconn.Interactive())
 	err = parallel.Each(indexes, func(i int) error {
 		return useForwardedAddress(ctx, pool.On(config.Host(p.Root, config.Machines[i])), &d.Machines[i])
 	})

@@ -170,7 +170,7 @@ func (a commands) readMachines(
 		return nil, err
 	}
 	a.WarnOfConfig(config, "")
-	pool := a.Connections().Machines()
+	pool := a.Network.Machines()
 	all, errs := make([]survey.Remains, len(config.Machines)), make([]error, len(config.Machines))
 	var wg sync.WaitGroup
 	for i, m := range config.Machines {

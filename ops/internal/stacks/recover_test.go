@@ -98,7 +98,7 @@ func TestShowRecovered_ListsNodesPerMachine(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(p.Root, "Pulumi.prod.yaml"), []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	a, _ := apptest.WithInput("")
+	a, _ := apptest.WithInput(t, "")
 	var shown strings.Builder
 	a.Stack, a.Console.Out = "prod", &shown
 	if err := (commands{a}).showRecovered(p, survey.Recovered{}); err != nil {

@@ -51,7 +51,7 @@ func (a commands) pin(ctx context.Context, p drive.Project, d *draft.Draft) erro
 func (a commands) confirmedKeys(ctx context.Context, hosts ...remote.Host) (keys []string, _ error) {
 	var offers []draft.OfferedKey
 	for _, h := range hosts {
-		offer, err := draft.ScanKey(ctx, h)
+		offer, err := draft.ScanKey(ctx, a.Network.Machines(), h)
 		if err != nil {
 			return nil, fmt.Errorf("fetch the host key: %w", err)
 		}

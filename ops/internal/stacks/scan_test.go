@@ -13,6 +13,7 @@ import (
 	"weir/ops/internal/app/apptest"
 	"weir/ops/internal/draft"
 	"weir/ops/internal/drive"
+	"weir/provision/network/networktest"
 	"weir/provision/remote/remotetest"
 )
 
@@ -26,7 +27,7 @@ func keyFile(t *testing.T, s *remotetest.Server) string {
 
 func TestPin_ScansThroughJumpHost(t *testing.T) {
 	jump, machine := remotetest.Start(t, remotetest.Config{}), remotetest.Start(t, remotetest.Config{})
-	a, shown := apptest.WithInput("yes\nyes\n")
+	a, shown := apptest.WithInput(t, "yes\nyes\n")
 	a.Stack = "lab"
 	d := draft.Draft{
 		SSH: config.SSH{
@@ -64,7 +65,7 @@ func TestDetectArchitectures_DoesNotDependOnWorkstation(t *testing.T) {
 			{Name: "a", Address: "127.0.0.1", Port: s.Host().Port, HostKey: s.Host().HostKey},
 		}}
 		config := config.Config{Machines: d.Machines, SSH: config.SSH{PrivateKeyFile: keyFile(t, s)}}
-		err := commands{new(app.App)}.detectArchitectures(t.Context(), &d, config, "")
+		err := commands{&app.App{Network: networktest.New(t)}}.detectArchitectures(t.Context(), &d, config, "")
 		if err != nil || d.Machines[0].Architecture != want {
 			t.Errorf("%s: got %q, %v; want %q", uname, d.Machines[0].Architecture, err, want)
 		}

@@ -77,7 +77,7 @@ Ctrl-C interrupts the command. The cluster keeps running until the command has c
 		RunE: func(c *cobra.Command, args []string) error {
 			if a.Offline = true; isKeeper {
 				signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // otherwise, writing to a killed caller would end this process
-				return temporary.Serve(c.Context(), a.Console.In, a.Console.Out, a.Routes)
+				return temporary.Serve(c.Context(), a.Console.In, a.Console.Out, a.Network, a.Routes)
 			}
 			switch {
 			case (list || stop) && len(args) > 0:

@@ -13,6 +13,7 @@ import (
 	"weir/ops/internal/opsconn"
 	"weir/ops/internal/topics/config"
 	"weir/provision/inventory"
+	"weir/provision/network/networktest"
 	"weir/provision/remote"
 )
 
@@ -34,7 +35,7 @@ func oneTopic(t *testing.T, settings sarama.MockResponse) *opsconn.Session {
 		Name:     "test",
 		Machines: []inventory.Machine{{Name: "node1", Address: "127.0.0.1", Host: remote.Host{Name: "node1", Address: "127.0.0.1"}}},
 		Kafka:    &inventory.Kafka{Version: "3.9.2", Brokers: map[string]int32{"node1": 1}, Port: int(server.Port())},
-	}, opsconn.Options{})
+	}, opsconn.Options{Network: networktest.New(t)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,13 +48,13 @@ func TestAlterTopic_RejectsUnknownConfig(t *testing.T) {
 		"to unset": {Unset: []string{"retention.ms", "retention.m"}},
 		"to set":   {Set: map[string]string{"retention.m": "1"}},
 	} {
-		a, _ := apptest.WithInput("")
+		a, _ := apptest.WithInput(t, "")
 		err := commands{a}.alterTopic(t.Context(), oneTopic(t, sarama.NewMockDescribeConfigsResponse(t)), &app.Consent{DryRun: true}, "t", 0, change)
 		if _, usage := errors.AsType[exit.UsageError](err); !usage || !strings.Contains(err.Error(), `topic t has no setting "retention.m"`) {
 			t.Errorf("%s: got %v, want a refusal", name, err)
 		}
 	}
-	a, _ := apptest.WithInput("")
+	a, _ := apptest.WithInput(t, "")
 	if err := (commands{a}).alterTopic(t.Context(), oneTopic(t, sarama.NewMockDescribeConfigsResponse(t)), &app.Consent{DryRun: true}, "t", 0, config.Change{Unset: []string{"retention.ms"}}); err != nil {
 		t.Error(err)
 	}
@@ -61,7 +62,7 @@ func TestAlterTopic_RejectsUnknownConfig(t *testing.T) {
 
 func TestAlterTopic_WarnsWhenAddingPartitions(t *testing.T) {
 	for partitions, warns := range map[int32]bool{0: false, 1: false, 4: true} {
-		a, output := apptest.WithInput("")
+		a, output := apptest.WithInput(t, "")
 		err := commands{a}.alterTopic(t.Context(), oneTopic(t, sarama.NewMockDescribeConfigsResponse(t)), &app.Consent{DryRun: true}, "t", partitions, config.Change{})
 		if got := strings.Contains(output.String(), "changes which partition a key maps to"); err != nil || got != warns {
 			t.Errorf("%d partitions: warned %v, error %v, said %q; want %v", partitions, got, err, output, warns)

@@ -19,7 +19,7 @@ func TestWarnNeedsAll(t *testing.T) {
 		{kafka.Topic{Name: "clicks", ReplicationFactor: 2}, "topic clicks requires every replica to be in sync for acks=all writes (it has 2 replicas), so those writes fail whenever one of its brokers is down or restarting; set min.insync.replicas=1"},
 		{kafka.Topic{Name: "strict", ReplicationFactor: 2}, ""},
 	} {
-		a, output := apptest.WithInput("")
+		a, output := apptest.WithInput(t, "")
 		commands{a}.warnNeedsAll(c.topic, cluster)
 		if got := output.String(); !strings.Contains(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("%+v: got %q, want %q", c.topic, got, c.want)

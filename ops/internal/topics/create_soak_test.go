@@ -16,7 +16,7 @@ import (
 func TestCreate_WithoutStackDuringOutage_Soak(t *testing.T) {
 	b := kafkatest.StartSecured(t, "default.replication.factor=3")
 	create := func(args string) string {
-		a, stderr := apptest.WithInput("")
+		a, stderr := apptest.WithInput(t, "")
 		a.Client.Bootstrap = b.Open
 		root := &cobra.Command{Use: "ops", SilenceErrors: true, SilenceUsage: true}
 		root.AddCommand(Commands(a)...)

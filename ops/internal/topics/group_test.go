@@ -22,6 +22,7 @@ import (
 	"weir/ops/internal/topics/group"
 	"weir/ops/internal/ui/table"
 	"weir/provision/fleet/rollout"
+	"weir/provision/network/networktest"
 	"weir/provision/remote/timeout"
 )
 
@@ -171,7 +172,10 @@ func (b realBroker) testGroupPermissions(t *testing.T) {
 	cluster, err := app.ReadInventory(b.inventory)
 	noError(t, err)
 	cluster.Kafka.Mode, cluster.Kafka.Port = "", int(netip.MustParseAddrPort(b.Certificates).Port())
-	s, err := opsconn.Open(ctx, cluster, opsconn.Options{Direct: &tls.Dialer{Config: &tls.Config{RootCAs: roots, Certificates: []tls.Certificate{key}}}})
+	s, err := opsconn.Open(ctx, cluster, opsconn.Options{
+		Network: networktest.New(t),
+		Direct:  &tls.Dialer{Config: &tls.Config{RootCAs: roots, Certificates: []tls.Certificate{key}}},
+	})
 	noError(t, err)
 	defer s.Close()
 	allow := func(operation kmsg.ACLOperation, resources *kadm.ACLBuilder) {

@@ -87,7 +87,7 @@ type onRead struct {
 func (r onRead) Read(p []byte) (int, error) { r.do(); return r.answer.Read(p) }
 
 func (b realBroker) app() (*app.App, *strings.Builder) {
-	a, stderr := apptest.WithInput("")
+	a, stderr := apptest.WithInput(t, "")
 	a.Inventory = b.inventory
 	return a, stderr
 }

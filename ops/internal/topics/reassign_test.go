@@ -30,7 +30,7 @@ func TestEmptyPlan_PrintsValidJSON(t *testing.T) {
 			return a.removeThrottles(t.Context(), run, dry, app.JSON)
 		},
 	} {
-		a, _ := apptest.WithInput("")
+		a, _ := apptest.WithInput(t, "")
 		var out strings.Builder
 		a.Console.Out = &out
 		conn := oneTopic(t, none)

@@ -24,7 +24,7 @@ func TestWarnFewReplicas(t *testing.T) {
 		{"__consumer_offsets", 1, 1, false},
 		{"clicks", 1, 4, false},
 	} {
-		a, output := apptest.WithInput("")
+		a, output := apptest.WithInput(t, "")
 		commands{a}.warnFewReplicas(kafka.Topic{Name: c.topic, ReplicationFactor: c.replicas}, c.brokers)
 		if strings.Contains(output.String(), "instead of the usual 3") != c.warns {
 			t.Errorf("%+v: got %q", c, output)

@@ -23,7 +23,7 @@ func runFinalCheck(t *testing.T, ctx context.Context, port int) (runlog.Run, err
 		Name: "a", Address: "127.0.0.1", Port: port, Password: "secret", InsecureIgnoreHostKey: true,
 	}}}}
 	s := &app.OpenedStack{Stack: &drive.Stack{Name: "demo", Project: drive.Project{Root: t.TempDir()}}}
-	a, _ := apptest.WithInput("")
+	a, _ := apptest.WithInput(t, "")
 	logs := s.Project.Runs(s.Name)
 	ended := a.LogRun(ctx, logs, s.Name, func(*runlog.Log) error { return commands{a}.checkUp(ctx, s, cluster, true, false) })
 	run, _, err := logs.Find(runlog.Last)

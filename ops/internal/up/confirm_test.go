@@ -18,6 +18,7 @@ import (
 	"weir/ops/internal/up/plan"
 	"weir/provision/fleet"
 	"weir/provision/kafka/data/expiry"
+	"weir/provision/network/networktest"
 )
 
 // hangUpPort returns the port of a test server that closes every connection immediately.
@@ -65,6 +66,7 @@ func stackWithMachine(t *testing.T, p drive.Project, machine string, changed *bo
 	if err != nil {
 		t.Fatal(err)
 	}
+	s = s.With(func(o *drive.Options) { o.Network = networktest.New(t) })
 	return &app.OpenedStack{Stack: s, Config: config}
 }
 
@@ -76,7 +78,7 @@ func TestUp_ChangesExistingMachinesOnlyAfterConfirmation_WithPulumi(t *testing.T
 	}{{"y\n", false}, {"yes\n", true}} {
 		changed := false
 		s := stackWithMachine(t, p, fmt.Sprintf("{name: a, address: 127.0.0.1, port: %d}", port), &changed)
-		a, stderr := apptest.WithInput(c.answer)
+		a, stderr := apptest.WithInput(t, c.answer)
 		a.Stack = "demo"
 		err := commands{a}.up(t.Context(), s, false, false)
 		if changed != c.want || c.want && err != nil || !c.want && !errors.Is(err, app.ErrNothingChanged) {
@@ -105,7 +107,7 @@ func TestConfirmChanges_PromptsOnlyWhenNeeded_WithPulumi(t *testing.T) {
 		{"no warning with --yes without a terminal", own, "", true, "", false},
 		{"no prompt for containers", container, "no\n", false, "", false},
 	} {
-		a, stderr := apptest.WithInput(c.input)
+		a, stderr := apptest.WithInput(t, c.input)
 		s := stackWithMachine(t, apptest.EngineProject(t), c.machine, new(bool))
 		err := commands{a}.confirmChanges(s, c.agreed, plan.Document{Stack: "demo", Changes: true}, a.Console.NewProgress())
 		summary, more, _ := strings.Cut(stderr.String(), "\n")
@@ -132,7 +134,7 @@ func TestConfirmFinal_RequiresTypingFinalize_WithPulumi(t *testing.T) {
 		{"--yes", "finalize\n", true, errNotFinished},
 		{"no terminal", "", false, errNotFinished},
 	} {
-		a, _ := apptest.WithInput(c.input)
+		a, _ := apptest.WithInput(t, c.input)
 		s := stackWithMachine(t, apptest.EngineProject(t), "{name: a, address: 10.0.0.1}", new(bool))
 		err := commands{a}.refuseFinal(s, c.agreed, d)
 		if err == nil {
@@ -157,7 +159,7 @@ func TestConfirmChanges_WithoutTerminal(t *testing.T) {
 		"expiry with --yes":          {yes: true, needsConsent: true, refusal: "--yes-delete-data"},
 		"expiry with consent":        {yes: true, needsConsent: true, deleteData: true},
 	} {
-		a, stderr := apptest.WithInput("")
+		a, stderr := apptest.WithInput(t, "")
 		a.Console.Interactive = false
 		s := stackWithMachine(t, drive.Project{Root: t.TempDir()}, "{name: a, address: 127.0.0.1}", new(bool))
 		s.Config.Machines[0].Container = c.container

@@ -13,7 +13,7 @@ import (
 )
 
 func TestShowRemains_GroupsMachines(t *testing.T) {
-	a, _ := apptest.WithInput("")
+	a, _ := apptest.WithInput(t, "")
 	var out strings.Builder
 	a.Console.Out = &out
 	same := []string{"/var/lib/weir/kafka", "user weir-kafka"}
@@ -41,7 +41,7 @@ func TestDown_PromptMentionsKeptRecordsOnlyIfTrue(t *testing.T) {
 		{"containers", container, false, false},
 		{"no stack file", config.Config{}, false, false},
 	} {
-		a, stderr := apptest.WithInput("yes\n")
+		a, stderr := apptest.WithInput(t, "yes\n")
 		s, err := drive.New(projectWithCLI(t), "demo", nil, func(string) {})
 		if err != nil {
 			t.Fatal(err)
@@ -56,7 +56,7 @@ func TestDown_PromptMentionsKeptRecordsOnlyIfTrue(t *testing.T) {
 }
 
 func TestDown_ForgetReportsMachinesDespiteDeleteData(t *testing.T) {
-	a, _ := apptest.WithInput("")
+	a, _ := apptest.WithInput(t, "")
 	var out strings.Builder
 	a.Console.Out = &out
 	s, err := drive.New(projectWithCLI(t), "demo", nil, func(string) {})

@@ -23,7 +23,7 @@ func TestConfirmHostKeys_RequiresConfirmationForNewMachines(t *testing.T) {
 		if err := errors.Join(os.WriteFile(filepath.Join(root, "Pulumi.yaml"), []byte("name: weir\nruntime: go\n"), 0o644), os.WriteFile(file, []byte(config), 0o644)); err != nil {
 			t.Fatal(err)
 		}
-		a, out := apptest.WithInput(input)
+		a, out := apptest.WithInput(t, input)
 		a.Stack = "prod"
 		err = commands{a}.confirmHostKeys(t.Context(), accepted)
 		text, _ := os.ReadFile(file)

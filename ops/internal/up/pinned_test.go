@@ -8,6 +8,7 @@ import (
 
 	"weir/ops/internal/app"
 	"weir/ops/internal/ui"
+	"weir/provision/network/networktest"
 )
 
 // Without the pinned keys, preview and up would warn about the old host key of a machine whose new key is
@@ -30,6 +31,7 @@ func TestOpen_PassesPinnedKeysAndTimeoutFactor(t *testing.T) {
 		}
 	}
 	a := commands{&app.App{Console: &ui.Console{Out: &strings.Builder{}, Err: &strings.Builder{}}, Stack: "prod", TimeoutFactor: "3"}}
+	a.Network = networktest.New(t)
 	opened, err := a.Open(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -60,6 +62,7 @@ func TestOpen_PinsCurrentSSHSecrets(t *testing.T) {
 		}
 	}
 	a := commands{&app.App{Console: &ui.Console{Out: &strings.Builder{}, Err: &strings.Builder{}}, Stack: "prod"}}
+	a.Network = networktest.New(t)
 	opened, err := a.Open(t.Context())
 	if err != nil {
 		t.Fatal(err)

@@ -240,7 +240,7 @@ func (a commands) runPreflight(ctx context.Context, config config.Config, root s
 func (a commands) checkSubjects(
 	ctx context.Context, config config.Config, subjects []preflight.Subject,
 ) (preflight.Report, error) {
-	pool := a.Connections().Machines(opsconn.Interactive())
+	pool := a.Network.Machines(opsconn.Interactive())
 	connect := func(h remote.Host) remote.Runner { return pool.On(h) }
 	return preflight.Run(ctx, connect, config.Name, subjects, preflight.Options{Skip: config.OS.SkipChecks}), ctx.Err()
 }
@@ -259,7 +259,7 @@ func (a commands) confirmHostKeys(ctx context.Context, accepted []string) error 
 		return err
 	}
 	for _, h := range unconfirmed {
-		offer, err := draft.ScanKey(ctx, h)
+		offer, err := draft.ScanKey(ctx, a.Network.Machines(), h)
 		switch {
 		case err != nil:
 			a.Console.Warn("cannot fetch the host key of " + err.Error())

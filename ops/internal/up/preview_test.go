@@ -33,7 +33,7 @@ func TestPreview_WarnsAboutRunInProgress(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	restart, _ := apptest.WithInput("")
+	restart, _ := apptest.WithInput(t, "")
 	restart.Stack = "demo"
 	if err := restart.CheckNoRun(); err == nil || !strings.Contains(err.Error(), "`ops up --yes` is still running (started by anna at ") {
 		t.Errorf("a restart beside it: got %v, want a refusal that names it", err)

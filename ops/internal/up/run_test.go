@@ -9,7 +9,7 @@ import (
 )
 
 func TestWarnFullDisks_ReportsOnlyFullDisks(t *testing.T) {
-	a, stderr := apptest.WithInput("")
+	a, stderr := apptest.WithInput(t, "")
 	commands{a}.warnFullDisks(status.Status{Machines: []status.Machine{
 		{Name: "weir-1", Disks: []status.Disk{{Path: "/var/lib/weir/kafka", TotalBytes: 100 << 30, FreeBytes: 0}}},
 		{Name: "weir-2", Disks: []status.Disk{{Path: "/var/lib/weir/kafka", TotalBytes: 100 << 30, FreeBytes: 50 << 30}}},

@@ -40,7 +40,7 @@ func lab(t *testing.T, state, more string) (commands, *strings.Builder) {
 			t.Fatal(err)
 		}
 	}
-	a, stderr := apptest.WithInput("")
+	a, stderr := apptest.WithInput(t, "")
 	a.Stack = "lab"
 	return commands{a}, stderr
 }

@@ -11,6 +11,7 @@ import (
 	"weir/provision/kafka/access"
 	"weir/provision/kafka/kafkatest"
 	"weir/provision/kafka/security/certificate"
+	"weir/provision/network/networktest"
 )
 
 func TestAdd_CreatesTopicAndRecordsRenewals_WithJVM(t *testing.T) {
@@ -25,7 +26,7 @@ func TestAdd_CreatesTopicAndRecordsRenewals_WithJVM(t *testing.T) {
 		Machines: []inventory.Machine{{Name: "m1", Address: "127.0.0.1"}},
 		Kafka:    &inventory.Kafka{Version: "4.4.0", Brokers: map[string]int32{"m1": 1}, Port: int(netip.MustParseAddrPort(b.Open).Port())},
 		Users:    []inventory.User{{Name: "shop", Authentication: access.MTLS}},
-	}, opsconn.Options{})
+	}, opsconn.Options{Network: networktest.New(t)})
 	must(err)
 	defer s.Close()
 	if all, err := List(t.Context(), s, now); err != nil || len(all) > 0 {

@@ -13,14 +13,18 @@ import (
 	"weir/ops/internal/app"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/ui"
+	"weir/provision/network/networktest"
 	"weir/testenv/child"
 )
 
 // WithInput returns an App that reads the given input at its prompts, and a buffer that captures its stderr. If
 // input is empty, the App is non-interactive.
-func WithInput(input string) (*app.App, *strings.Builder) {
+func WithInput(t *testing.T, input string) (*app.App, *strings.Builder) {
 	var stderr strings.Builder
-	return &app.App{Console: &ui.Console{In: strings.NewReader(input), Interactive: input != "", Out: io.Discard, Err: &stderr, Now: time.Now}}, &stderr
+	console := &ui.Console{
+		In: strings.NewReader(input), Interactive: input != "", Out: io.Discard, Err: &stderr, Now: time.Now,
+	}
+	return &app.App{Console: console, Network: networktest.New(t)}, &stderr
 }
 
 // EngineProject returns a project that has the real Pulumi CLI installed.

@@ -4,14 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 
 	"weir/jobs/backup/archive"
 	"weir/jobs/backup/store"
 	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
 	"weir/provision/job/backup"
-	"weir/provision/remote"
 )
 
 // Opened is a backup with its newest checkpoint.
@@ -64,8 +62,7 @@ func declaredStore(ctx context.Context, s *opsconn.Session, b inventory.Backup) 
 	if !store.IsURL(b.To) {
 		return machineDir{machine, b.To}, nil
 	}
-	dialer := new(remote.Routes).Via(new(net.Dialer), machine)
-	o := store.S3Options{AccessKeyID: b.AccessKeyID, Dial: dialer.DialContext}
+	o := store.S3Options{AccessKeyID: b.AccessKeyID, Dial: s.From(b.Machine).DialContext}
 	if b.InstanceRole { // always through the tunnel, because this host may have a role of its own
 		o.Role = &store.Role{Endpoint: store.MetadataEndpoint, Dial: machine.DialContext}
 		return store.Open(b.To, o)

@@ -9,6 +9,7 @@ import (
 	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
+	"weir/provision/network/networktest"
 	"weir/testenv/golden"
 )
 
@@ -60,7 +61,8 @@ func TestFindController_ByIDOrMachine(t *testing.T) {
 		{"combined mode", "1", "", "ops describe broker", &inventory.Kafka{Mode: "kraft", Version: "4.4.0", Brokers: map[string]int32{"a": 1}}},
 		{"with ZooKeeper", "1", "", "the stack has no dedicated controllers", &inventory.Kafka{Version: "3.9.2", Brokers: map[string]int32{"a": 1}}},
 	} {
-		s, err := opsconn.Open(t.Context(), inventory.Cluster{Name: "test", Machines: []inventory.Machine{{Name: "a"}, {Name: "b"}}, Kafka: c.kafka}, opsconn.Options{})
+		cluster := inventory.Cluster{Name: "test", Machines: []inventory.Machine{{Name: "a"}, {Name: "b"}}, Kafka: c.kafka}
+		s, err := opsconn.Open(t.Context(), cluster, opsconn.Options{Network: networktest.New(t)})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -10,6 +10,7 @@ import (
 	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
 	"weir/provision/kafka/kafkatest"
+	"weir/provision/network/networktest"
 	"weir/provision/remote"
 )
 
@@ -34,7 +35,11 @@ func TestCluster_NeverAdvisesStartingHealthyControllers(t *testing.T) {
 			t.Parallel()
 			n := kafkatest.NewNetwork(t, c.roles...)
 			noSSH := func(context.Context, remote.Host) (opsconn.Connection, error) { return nil, os.ErrDeadlineExceeded }
-			s, err := opsconn.Open(t.Context(), n.Cluster, opsconn.Options{Direct: n, Connect: noSSH})
+			s, err := opsconn.Open(t.Context(), n.Cluster, opsconn.Options{
+				Network: networktest.New(t),
+				Direct:  n,
+				Connect: noSSH,
+			})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -52,7 +57,11 @@ func TestCluster_NeverAdvisesStartingHealthyControllers(t *testing.T) {
 func TestReport_LostQuorumOverridesOtherAdvice(t *testing.T) {
 	n := kafkatest.NewNetwork(t, kafkatest.Leader, kafkatest.Follower, kafkatest.Follower)
 	noSSH := func(context.Context, remote.Host) (opsconn.Connection, error) { return nil, os.ErrDeadlineExceeded }
-	s, err := opsconn.Open(t.Context(), n.Cluster, opsconn.Options{Direct: n, Connect: noSSH})
+	s, err := opsconn.Open(t.Context(), n.Cluster, opsconn.Options{
+		Network: networktest.New(t),
+		Direct:  n,
+		Connect: noSSH,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,7 +80,11 @@ func TestReport_LostQuorumOverridesOtherAdvice(t *testing.T) {
 func TestReport_FullDiskOverridesNetworkAdvice(t *testing.T) {
 	n := kafkatest.NewNetwork(t, kafkatest.Follower, kafkatest.Follower, kafkatest.Follower)
 	noSSH := func(context.Context, remote.Host) (opsconn.Connection, error) { return nil, os.ErrDeadlineExceeded }
-	s, err := opsconn.Open(t.Context(), n.Cluster, opsconn.Options{Direct: n, Connect: noSSH})
+	s, err := opsconn.Open(t.Context(), n.Cluster, opsconn.Options{
+		Network: networktest.New(t),
+		Direct:  n,
+		Connect: noSSH,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -92,7 +105,11 @@ func TestCluster_NamesMissingBrokers(t *testing.T) {
 	n.Cluster.Machines = append(n.Cluster.Machines, inventory.Machine{Name: "m3", Address: "m3.invalid"})
 	n.Cluster.Kafka.Brokers["m3"] = 3
 	noSSH := func(context.Context, remote.Host) (opsconn.Connection, error) { return nil, os.ErrDeadlineExceeded }
-	s, err := opsconn.Open(t.Context(), n.Cluster, opsconn.Options{Direct: n, Connect: noSSH})
+	s, err := opsconn.Open(t.Context(), n.Cluster, opsconn.Options{
+		Network: networktest.New(t),
+		Direct:  n,
+		Connect: noSSH,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

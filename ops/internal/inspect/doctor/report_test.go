@@ -18,6 +18,7 @@ import (
 	"weir/provision/kafka/kafkatest"
 	"weir/provision/kafka/procedure"
 	"weir/provision/message/hint"
+	"weir/provision/network/networktest"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
 	"weir/testenv/golden"
@@ -89,6 +90,7 @@ func TestCrashLoops_IncludesLastError(t *testing.T) {
 		"Error=[now] ERROR Exiting Kafka due to fatal exception (kafka.Kafka$)\nError=java.lang.RuntimeException: No readable meta.properties files found.\n\n" +
 		"Started weir-kafka.service - Kafka broker 1.\n[now] INFO starting\n"
 	s, err := opsconn.Open(t.Context(), inventory.Cluster{Machines: []inventory.Machine{{Name: "a", Address: "a"}}}, opsconn.Options{
+		Network: networktest.New(t),
 		Connect: func(_ context.Context, h remote.Host) (opsconn.Connection, error) {
 			return struct {
 				*remotetest.Runner
@@ -131,7 +133,7 @@ func TestCluster_ReportsLeaderlessQuorum(t *testing.T) {
 		s, err := opsconn.Open(t.Context(), inventory.Cluster{
 			Machines: []inventory.Machine{{Name: "a", Address: host}},
 			Kafka:    &inventory.Kafka{Version: "4.4.0", Mode: string(kafka.KRaft), Brokers: map[string]int32{"a": 0}, Port: port, Listeners: []inventory.Listener{{Name: kafka.ControllerListener, Port: port}}},
-		}, opsconn.Options{})
+		}, opsconn.Options{Network: networktest.New(t)})
 		if err != nil {
 			t.Fatal(err)
 		}

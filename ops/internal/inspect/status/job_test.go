@@ -10,6 +10,7 @@ import (
 
 	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
+	"weir/provision/network/networktest"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
 )
@@ -23,12 +24,15 @@ func TestCollectJob_ProbesWebPage(t *testing.T) {
 	}))
 	defer server.Close()
 	c, address := article(), server.Listener.Addr().String()
-	s, err := opsconn.Open(t.Context(), c, opsconn.Options{Connect: func(_ context.Context, h remote.Host) (opsconn.Connection, error) {
-		return struct {
-			*remotetest.Runner
-			remote.Dialer
-		}{remotetest.New(h.Name), &net.Dialer{}}, nil
-	}})
+	s, err := opsconn.Open(t.Context(), c, opsconn.Options{
+		Network: networktest.New(t),
+		Connect: func(_ context.Context, h remote.Host) (opsconn.Connection, error) {
+			return struct {
+				*remotetest.Runner
+				remote.Dialer
+			}{remotetest.New(h.Name), &net.Dialer{}}, nil
+		},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,6 +11,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/kafkatest"
+	"weir/provision/network/networktest"
 )
 
 func TestBrokers_ReportsLeaderlessQuorum(t *testing.T) {
@@ -29,7 +30,7 @@ func TestBrokers_ReportsLeaderlessQuorum(t *testing.T) {
 			s, err := opsconn.Open(t.Context(), inventory.Cluster{
 				Machines: []inventory.Machine{{Name: "a", Address: host}},
 				Kafka:    &inventory.Kafka{Version: "4.4.0", Mode: string(c.mode), Brokers: map[string]int32{"a": 0}, Port: port, Listeners: []inventory.Listener{{Name: kafka.ControllerListener, Port: port}}},
-			}, opsconn.Options{})
+			}, opsconn.Options{Network: networktest.New(t)})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -16,6 +16,7 @@ import (
 	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/kafkatest"
+	"weir/provision/network/networktest"
 	"weir/provision/remote"
 )
 
@@ -34,7 +35,11 @@ func TestBrokers_ControllerCutOff(t *testing.T) {
 			n := kafkatest.NewNetwork(t, c.roles...)
 			n.Cluster.Kafka.Controllers = &inventory.Controllers{Members: n.Cluster.Kafka.Brokers, Port: kafka.DefaultControllerPort}
 			noSSH := func(context.Context, remote.Host) (opsconn.Connection, error) { return nil, os.ErrDeadlineExceeded }
-			s, err := opsconn.Open(t.Context(), n.Cluster, opsconn.Options{Direct: n, Connect: noSSH})
+			s, err := opsconn.Open(t.Context(), n.Cluster, opsconn.Options{
+				Network: networktest.New(t),
+				Direct:  n,
+				Connect: noSSH,
+			})
 			if err != nil {
 				t.Fatal(err)
 			}

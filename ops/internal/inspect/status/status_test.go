@@ -20,6 +20,7 @@ import (
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
 	"weir/provision/kafka/cluster"
+	"weir/provision/network/networktest"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
 	"weir/provision/zookeeper"
@@ -56,21 +57,24 @@ func TestProbeScript_CoversDeclaredServices(t *testing.T) {
 
 func TestMachines_ToleratesUnreachableMachines(t *testing.T) {
 	c := article()
-	s, err := opsconn.Open(t.Context(), c, opsconn.Options{Connect: func(_ context.Context, h remote.Host) (opsconn.Connection, error) {
-		r := remotetest.New(h.Name)
-		switch h.Name {
-		case "node1":
-			return nil, &remote.ConnectError{Machine: "node1", Address: "192.168.1.1:22", Err: errors.New("no route to host")}
-		case "node2":
-			r.On(remotetest.Any(), remotetest.Stdout(healthyOutput))
-		default:
-			r.On(remotetest.Any(), remotetest.Exit(1, "sh: cannot fork"))
-		}
-		return struct {
-			*remotetest.Runner
-			remote.Dialer
-		}{r, nil}, nil
-	}})
+	s, err := opsconn.Open(t.Context(), c, opsconn.Options{
+		Network: networktest.New(t),
+		Connect: func(_ context.Context, h remote.Host) (opsconn.Connection, error) {
+			r := remotetest.New(h.Name)
+			switch h.Name {
+			case "node1":
+				return nil, &remote.ConnectError{Machine: "node1", Address: "192.168.1.1:22", Err: errors.New("no route to host")}
+			case "node2":
+				r.On(remotetest.Any(), remotetest.Stdout(healthyOutput))
+			default:
+				r.On(remotetest.Any(), remotetest.Exit(1, "sh: cannot fork"))
+			}
+			return struct {
+				*remotetest.Runner
+				remote.Dialer
+			}{r, nil}, nil
+		},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,6 +18,7 @@ import (
 
 	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
+	"weir/provision/network/networktest"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
 	"weir/provision/workstation/runlog"
@@ -55,16 +56,20 @@ func leaky(t *testing.T) *opsconn.Session {
 	for i, name := range []string{"a", "b"} {
 		c.Machines = append(c.Machines, inventory.Machine{Name: name, Address: "127.0.0.1", Host: remote.Host{Name: name, Password: secrets[i]}})
 	}
-	s, err := opsconn.Open(t.Context(), c, opsconn.Options{OnlySSH: true, Connect: func(_ context.Context, h remote.Host) (opsconn.Connection, error) {
-		if h.Name == "b" {
-			return nil, &remote.ConnectError{Machine: "b", Err: errors.New("no route, and " + secrets[1])}
-		}
-		return fakeMachine{remotetest.New(h.Name).
-			On(remotetest.Step("read the secrets to redact"), remotetest.Stdout("")).
-			On(remotetest.Step("collect diagnostics"), remotetest.Stdout(files.String())).
-			On(remotetest.Step("read the journal"), remotetest.Stdout(journal.String())).
-			On(remotetest.Any(), remotetest.Exit(1, "no: "+secrets[0]))}, nil
-	}})
+	s, err := opsconn.Open(t.Context(), c, opsconn.Options{
+		Network: networktest.New(t),
+		OnlySSH: true,
+		Connect: func(_ context.Context, h remote.Host) (opsconn.Connection, error) {
+			if h.Name == "b" {
+				return nil, &remote.ConnectError{Machine: "b", Err: errors.New("no route, and " + secrets[1])}
+			}
+			return fakeMachine{remotetest.New(h.Name).
+				On(remotetest.Step("read the secrets to redact"), remotetest.Stdout("")).
+				On(remotetest.Step("collect diagnostics"), remotetest.Stdout(files.String())).
+				On(remotetest.Step("read the journal"), remotetest.Stdout(journal.String())).
+				On(remotetest.Any(), remotetest.Exit(1, "no: "+secrets[0]))}, nil
+		},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

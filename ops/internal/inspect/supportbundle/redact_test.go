@@ -13,6 +13,7 @@ import (
 	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
+	"weir/provision/network/networktest"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
 )
@@ -77,13 +78,17 @@ func TestCollect_RedactsSecretsOfMachines(t *testing.T) {
 		Name: "test", Machines: []inventory.Machine{{Name: "a", Address: "127.0.0.1", Host: remote.Host{Name: "a"}}},
 		Kafka: &inventory.Kafka{Version: "4.4.0", Unit: kafka.Unit, Brokers: map[string]int32{"a": 0}, ConfigFile: dir + "/server.properties"},
 	}
-	s, err := opsconn.Open(t.Context(), c, opsconn.Options{OnlySSH: true, Connect: func(context.Context, remote.Host) (opsconn.Connection, error) {
-		return fakeMachine{remotetest.New("a").
-			On(remotetest.Step("read the secrets to redact"), shell).
-			On(remotetest.Step("collect diagnostics"), shell).
-			On(remotetest.Step("read the journal"), remotetest.Stdout(`{"__REALTIME_TIMESTAMP": "1000000", "_SYSTEMD_UNIT": "weir-kafka.service", "MESSAGE": "rejected planted-licence"}`+"\n")).
-			On(remotetest.Any(), remotetest.Exit(1, ""))}, nil
-	}})
+	s, err := opsconn.Open(t.Context(), c, opsconn.Options{
+		Network: networktest.New(t),
+		OnlySSH: true,
+		Connect: func(context.Context, remote.Host) (opsconn.Connection, error) {
+			return fakeMachine{remotetest.New("a").
+				On(remotetest.Step("read the secrets to redact"), shell).
+				On(remotetest.Step("collect diagnostics"), shell).
+				On(remotetest.Step("read the journal"), remotetest.Stdout(`{"__REALTIME_TIMESTAMP": "1000000", "_SYSTEMD_UNIT": "weir-kafka.service", "MESSAGE": "rejected planted-licence"}`+"\n")).
+				On(remotetest.Any(), remotetest.Exit(1, ""))}, nil
+		},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

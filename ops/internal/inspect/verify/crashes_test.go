@@ -12,6 +12,7 @@ import (
 	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
 	"weir/provision/machine/unit"
+	"weir/provision/network/networktest"
 	"weir/provision/remote"
 )
 
@@ -85,7 +86,10 @@ func TestRun_RetryBetweenTwoCrashesFails(t *testing.T) {
 		m := &exporterMachine{}
 		s, err := opsconn.Open(t.Context(), inventory.Cluster{
 			Machines: []inventory.Machine{{Name: "a"}}, Monitoring: &inventory.Monitoring{Machine: "a", Exporter: "exporter.service"},
-		}, opsconn.Options{Connect: func(context.Context, remote.Host) (opsconn.Connection, error) { return m, nil }})
+		}, opsconn.Options{
+			Network: networktest.New(t),
+			Connect: func(context.Context, remote.Host) (opsconn.Connection, error) { return m, nil },
+		})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -11,6 +11,7 @@ import (
 	"weir/jobs/popularity/request"
 	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
+	"weir/provision/network/networktest"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
 )
@@ -28,9 +29,13 @@ func TestQueryState(t *testing.T) {
 			server := http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "reason", code) })}
 			go func() { _ = server.Serve(listener) }()
 			defer server.Close()
-			s, err := opsconn.Open(t.Context(), article(), opsconn.Options{Direct: remotetest.Network{}, Connect: func(context.Context, remote.Host) (opsconn.Connection, error) {
-				return scripted{respondWith(remotetest.Stdout("")), remotetest.Network{listener}}, nil
-			}})
+			s, err := opsconn.Open(t.Context(), article(), opsconn.Options{
+				Network: networktest.New(t),
+				Direct:  remotetest.Network{},
+				Connect: func(context.Context, remote.Host) (opsconn.Connection, error) {
+					return scripted{respondWith(remotetest.Stdout("")), remotetest.Network{listener}}, nil
+				},
+			})
 			if err != nil {
 				t.Fatal(err)
 			}

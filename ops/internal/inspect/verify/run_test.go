@@ -15,6 +15,7 @@ import (
 	"weir/ops/internal/opsconn"
 	"weir/provision/hdfs"
 	"weir/provision/inventory"
+	"weir/provision/network/networktest"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
 )
@@ -61,9 +62,13 @@ func dead(t *testing.T) *opsconn.Session {
 	c.Connect = &inventory.Connect{Workers: []string{"node1"}, Port: 8083}
 	c.HDFS = &inventory.HDFS{Servers: []inventory.Server{{Name: hdfs.NameNode, Machine: "node1", Unit: hdfs.NameNodeUnit}, {Name: hdfs.DataNode, Machine: "node2", Unit: hdfs.DataNodeUnit}}}
 	c.Spark = &inventory.Spark{Master: c.Machines[0].Name, Workers: []string{c.Machines[1].Name}, Console: "127.0.0.1:1"}
-	s, err := opsconn.Open(t.Context(), c, opsconn.Options{Direct: remotetest.Network{}, Connect: func(_ context.Context, h remote.Host) (opsconn.Connection, error) {
-		return nil, &remote.ConnectError{Machine: h.Name, Address: h.Address + ":22", Err: errors.New("no route to host")}
-	}})
+	s, err := opsconn.Open(t.Context(), c, opsconn.Options{
+		Network: networktest.New(t),
+		Direct:  remotetest.Network{},
+		Connect: func(_ context.Context, h remote.Host) (opsconn.Connection, error) {
+			return nil, &remote.ConnectError{Machine: h.Name, Address: h.Address + ":22", Err: errors.New("no route to host")}
+		},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,6 +14,7 @@ import (
 	"weir/provision/inventory"
 	"weir/provision/kafka/client/adminapi"
 	"weir/provision/kafka/cluster"
+	"weir/provision/network/networktest"
 	"weir/provision/remote"
 )
 
@@ -41,7 +42,7 @@ func TestQuerySettings_FindsReassignmentInOneRequest(t *testing.T) {
 		Machines: []inventory.Machine{{Name: "node1", Address: "127.0.0.1", Host: remote.Host{Name: "node1", Address: "127.0.0.1"}}},
 		Kafka:    &inventory.Kafka{Version: "3.9.2", Brokers: map[string]int32{"node1": 1}, Port: n},
 	}
-	s, err := opsconn.Open(t.Context(), cluster, opsconn.Options{})
+	s, err := opsconn.Open(t.Context(), cluster, opsconn.Options{Network: networktest.New(t)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,6 +18,7 @@ import (
 	"weir/ops/internal/topics/records/recordstest"
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
+	"weir/provision/network/networktest"
 	"weir/provision/remote"
 )
 
@@ -41,9 +42,13 @@ func (b busy) DialContext(ctx context.Context, _, _ string) (net.Conn, error) {
 
 func busyCluster(t *testing.T, silent string) *opsconn.Session {
 	t.Helper()
-	s, err := opsconn.Open(t.Context(), article(), opsconn.Options{OnlySSH: true, Connect: func(_ context.Context, h remote.Host) (opsconn.Connection, error) {
-		return busy{h.Name == silent}, nil
-	}})
+	s, err := opsconn.Open(t.Context(), article(), opsconn.Options{
+		Network: networktest.New(t),
+		OnlySSH: true,
+		Connect: func(_ context.Context, h remote.Host) (opsconn.Connection, error) {
+			return busy{h.Name == silent}, nil
+		},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -131,7 +136,7 @@ func TestPingBrokers_AvoidsBlamingLiveBroker(t *testing.T) {
 		Name: "c", Machines: []inventory.Machine{{Name: "m", Address: "127.0.0.1"}},
 		Kafka: &inventory.Kafka{Version: "3.9.2", Port: recordstest.Serve(t, recordstest.Log{}), Brokers: map[string]int32{"m": 1}},
 	}
-	s, err := opsconn.Open(t.Context(), cluster, opsconn.Options{})
+	s, err := opsconn.Open(t.Context(), cluster, opsconn.Options{Network: networktest.New(t)})
 	if err != nil {
 		t.Fatal(err)
 	}

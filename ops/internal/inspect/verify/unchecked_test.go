@@ -16,6 +16,7 @@ import (
 	"weir/ops/internal/inspect/verify/report"
 	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
+	"weir/provision/network/networktest"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
 )
@@ -44,6 +45,7 @@ func runPart(t *testing.T, on remote.Runner, o Options, damage func(*observed), 
 	cluster.Topics = nil
 	cluster.Kafka.Listeners = []inventory.Listener{{Name: "PLAINTEXT", Protocol: "PLAINTEXT", Port: 9092}, {Name: "CONTROLLER", Protocol: "SSL", Port: 9093}}
 	s, err := opsconn.Open(t.Context(), cluster, opsconn.Options{
+		Network: networktest.New(t),
 		Direct:  remotetest.Network{},
 		Connect: func(context.Context, remote.Host) (opsconn.Connection, error) { return scripted{Runner: on}, nil },
 	})
@@ -138,9 +140,13 @@ func TestAssess_ProbesEachMachineOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var probes atomic.Int32
 		c := article()
-		s, err := opsconn.Open(t.Context(), c, opsconn.Options{Direct: remotetest.Network{}, Connect: func(context.Context, remote.Host) (opsconn.Connection, error) {
-			return scripted{Runner: countingProbes{respondWith(remotetest.Exit(1, "cannot fork")), &probes}}, nil
-		}})
+		s, err := opsconn.Open(t.Context(), c, opsconn.Options{
+			Network: networktest.New(t),
+			Direct:  remotetest.Network{},
+			Connect: func(context.Context, remote.Host) (opsconn.Connection, error) {
+				return scripted{Runner: countingProbes{respondWith(remotetest.Exit(1, "cannot fork")), &probes}}, nil
+			},
+		})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -9,6 +9,7 @@ import (
 	"weir/ops/internal/opsconn"
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
+	"weir/provision/network/networktest"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
 	"weir/testenv/child"
@@ -26,7 +27,7 @@ func threeMachines(t *testing.T) *opsconn.Session {
 	gone := c.Machines[1].Host
 	gone.Name, gone.Port = "gone", child.Port(t)
 	c.Machines = append(c.Machines, inventory.Machine{Name: "gone", Host: gone})
-	s, err := opsconn.Open(t.Context(), c, opsconn.Options{})
+	s, err := opsconn.Open(t.Context(), c, opsconn.Options{Network: networktest.New(t)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,6 +15,7 @@ import (
 
 	"weir/ops/internal/opsconn"
 	"weir/provision/inventory"
+	"weir/provision/network/networktest"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
 )
@@ -83,9 +84,12 @@ func session(t *testing.T, responses map[string]remotetest.Responder) *opsconn.S
 		c.Machines = append(c.Machines, inventory.Machine{Name: m, Host: remote.Host{Name: m}})
 		c.Kafka.Brokers[m] = 1
 	}
-	s, err := opsconn.Open(t.Context(), c, opsconn.Options{Connect: func(_ context.Context, h remote.Host) (opsconn.Connection, error) {
-		return connectionResult{remotetest.New(h.Name).On(remotetest.Any(), responses[h.Name])}, nil
-	}})
+	s, err := opsconn.Open(t.Context(), c, opsconn.Options{
+		Network: networktest.New(t),
+		Connect: func(_ context.Context, h remote.Host) (opsconn.Connection, error) {
+			return connectionResult{remotetest.New(h.Name).On(remotetest.Any(), responses[h.Name])}, nil
+		},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

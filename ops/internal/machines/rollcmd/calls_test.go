@@ -13,6 +13,7 @@ import (
 	"weir/provision/kafka/data/storage"
 	"weir/provision/kafka/kafkatest"
 	"weir/provision/kafka/procedure/restartgate"
+	"weir/provision/network/networktest"
 	"weir/provision/remote"
 	"weir/testenv/golden"
 )
@@ -42,12 +43,16 @@ func fakeBrokers(t *testing.T, fake *kafkatest.Fake) (*opsconn.Session, *Brokers
 	for _, name := range slices.Sorted(maps.Keys(addresses)) {
 		c.Machines = append(c.Machines, inventory.Machine{Name: name, Address: addresses[name], Host: remote.Host{Name: name}})
 	}
-	s, err := opsconn.Open(t.Context(), c, opsconn.Options{Direct: fake, Connect: func(_ context.Context, h remote.Host) (opsconn.Connection, error) {
-		return struct {
-			remote.Runner
-			remote.Dialer
-		}{fake.Machine(h.Name), fake}, nil
-	}})
+	s, err := opsconn.Open(t.Context(), c, opsconn.Options{
+		Network: networktest.New(t),
+		Direct:  fake,
+		Connect: func(_ context.Context, h remote.Host) (opsconn.Connection, error) {
+			return struct {
+				remote.Runner
+				remote.Dialer
+			}{fake.Machine(h.Name), fake}, nil
+		},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

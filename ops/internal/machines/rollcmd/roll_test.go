@@ -15,6 +15,7 @@ import (
 	"weir/provision/fleet/rollout"
 	"weir/provision/inventory"
 	"weir/provision/kafka/procedure"
+	"weir/provision/network/networktest"
 	"weir/provision/spark"
 	"weir/provision/workstation/runlog"
 	"weir/testenv/golden"
@@ -105,7 +106,7 @@ func clusterOf(t *testing.T) *opsconn.Session {
 		Machines:  []inventory.Machine{{Name: "a"}, {Name: "b"}, {Name: "c"}},
 		Kafka:     &inventory.Kafka{Brokers: map[string]int32{"a": 1, "b": 7}},
 		ZooKeeper: &inventory.ZooKeeper{Members: map[string]int{"b": 1, "c": 2}},
-	}, opsconn.Options{})
+	}, opsconn.Options{Network: networktest.New(t)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -148,7 +149,7 @@ func TestChoose_Controllers(t *testing.T) {
 		Machines: []inventory.Machine{{Name: "a"}, {Name: "b"}, {Name: "c"}, {Name: "d"}},
 		Kafka: &inventory.Kafka{Brokers: map[string]int32{"a": 1, "b": 2},
 			Controllers: &inventory.Controllers{Members: map[string]int32{"b": 3002, "c": 3003}}},
-	}, opsconn.Options{})
+	}, opsconn.Options{Network: networktest.New(t)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,6 +15,7 @@ import (
 	"weir/ops/internal/subnet"
 	"weir/ops/internal/tests/keeper"
 	"weir/provision/inventory"
+	"weir/provision/network"
 	"weir/provision/release"
 	"weir/provision/remote/timeout"
 )
@@ -26,7 +27,8 @@ type cluster struct {
 	command   int // the ID of the supervised process, or 0
 	inventory inventory.Cluster
 	// since is when this run joined a running cluster, or zero.
-	since time.Time
+	since   time.Time
+	network *network.Network
 	// session is opened for the first topic.
 	session *opsconn.Session
 	// end gives up the cluster, whose lease is nil if its start failed early.
@@ -47,7 +49,10 @@ type setup struct {
 const progressInterval = 20 * time.Second
 
 // start leaves nothing behind if it fails.
-func start(ctx context.Context, o keeper.Options, routes func() (subnet.Routing, error)) (c cluster, err error) {
+func start(
+	ctx context.Context, o keeper.Options, n *network.Network, routes func() (subnet.Routing, error),
+) (c cluster, err error) {
+	c.network = n
 	s := setup{Say: o.Say, trials: len(o.Config) > 0, routes: routes}
 	if s.declaration, err = declare(ctx, o); err != nil {
 		return c, err
@@ -149,7 +154,7 @@ func (c *cluster) remove(ctx context.Context) error {
 }
 
 func (c *cluster) connect(ctx context.Context) (*opsconn.Session, error) {
-	return opsconn.Open(ctx, c.inventory, opsconn.Options{Container: containers.State})
+	return opsconn.Open(ctx, c.inventory, opsconn.Options{Network: c.network, Container: containers.State})
 }
 
 func (c *cluster) create(ctx context.Context, o setup) error {
@@ -169,6 +174,7 @@ func (c *cluster) create(ctx context.Context, o setup) error {
 		return err
 	}
 	s = s.With(func(run *drive.Options) {
+		run.Network = c.network
 		run.TimeoutFactor, run.SkipTrials = timeout.Factor(ctx), !o.trials // a trial explains a rejected setting best
 	})
 	if _, err := s.Up(ctx, nil); err != nil {

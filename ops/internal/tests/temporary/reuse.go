@@ -121,6 +121,7 @@ func (c *cluster) join(ctx context.Context, dir reusable.Dir, s setup) error {
 		return err
 	}
 	joined := cluster{Cluster: r.Cluster, inventory: r.Inventory, slot: slot{name: r.Name, lease: lease}}
+	joined.network = c.network
 	err = r.checkProject()
 	if err == nil && dir.Runs() == 0 {
 		err = joined.reset(ctx, r.Baseline, s.Say)

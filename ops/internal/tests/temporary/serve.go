@@ -17,6 +17,7 @@ import (
 	"weir/ops/internal/tests/keeper"
 	"weir/ops/internal/tests/reusable"
 	"weir/provision/message/hint"
+	"weir/provision/network"
 	"weir/provision/remote/timeout"
 )
 
@@ -27,7 +28,9 @@ const actionTimeout = time.Minute
 var errCallerExited = errors.New("the caller has exited")
 
 // Serve responds to the requests for one cluster.
-func Serve(process context.Context, in io.Reader, out io.Writer, routes func() (subnet.Routing, error)) error {
+func Serve(
+	process context.Context, in io.Reader, out io.Writer, n *network.Network, routes func() (subnet.Routing, error),
+) error {
 	decoder, respond := json.NewDecoder(in), responder(out)
 	decoder.DisallowUnknownFields() // ignoring a newer option would start the wrong cluster
 	var first keeper.Request
@@ -40,7 +43,7 @@ func Serve(process context.Context, in io.Reader, out io.Writer, routes func() (
 		}
 	}
 	ctx, requests := receive(process, decoder)
-	c, err := start(ctx, first.Options, routes)
+	c, err := start(ctx, first.Options, n, routes)
 	if respond(keeper.Response{Cluster: c.Cluster}, err); err != nil {
 		return nil
 	}

@@ -11,6 +11,7 @@ import (
 	"weir/ops/internal/topics/records/recordstest"
 	"weir/provision/inventory"
 	"weir/provision/kafka/client/brokertest"
+	"weir/provision/network/networktest"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
 )
@@ -28,9 +29,13 @@ func toolSession(t *testing.T, l recordstest.Log, tool remotetest.Responder) *op
 	s, err := opsconn.Open(t.Context(), inventory.Cluster{
 		Name: "c", Machines: []inventory.Machine{{Name: "m", Address: brokertest.Host}},
 		Kafka: &inventory.Kafka{Version: "3.9.2", Port: brokertest.Port, Brokers: map[string]int32{"m": 1}},
-	}, opsconn.Options{Direct: recordstest.ServeInMemory(t, l), Connect: func(context.Context, remote.Host) (opsconn.Connection, error) {
-		return fakeMachine{remotetest.New("m").On(remotetest.Any(), tool), nil}, nil
-	}})
+	}, opsconn.Options{
+		Network: networktest.New(t),
+		Direct:  recordstest.ServeInMemory(t, l),
+		Connect: func(context.Context, remote.Host) (opsconn.Connection, error) {
+			return fakeMachine{remotetest.New("m").On(remotetest.Any(), tool), nil}, nil
+		},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
