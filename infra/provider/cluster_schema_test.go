@@ -77,14 +77,20 @@ func (s clusterSchema) object(section reflect.Type) pschema.ObjectTypeSpec {
 		if !ok {
 			s.t.Fatalf("%s.%s needs a comment that starts with the field's name", name, f.Name)
 		}
-		text, key := strings.TrimPrefix(text, "is "), f.Tag.Get("yaml")
+		key := f.Tag.Get("yaml")
 		if strings.HasSuffix(text, " Required.") && !strings.Contains(text, "can omit it") {
 			spec.Required = append(spec.Required, key)
 		}
-		text = strings.ReplaceAll(strings.TrimSuffix(strings.TrimSuffix(text, " Required."), " Optional."), "](../", "](docs/")
-		spec.Properties[key] = pschema.PropertySpec{TypeSpec: s.typeOf(f.Type), Description: strings.ToUpper(text[:1]) + text[1:]}
+		spec.Properties[key] = pschema.PropertySpec{TypeSpec: s.typeOf(f.Type), Description: keyDescription(text)}
 	}
 	return spec
+}
+
+// keyDescription converts the text that follows a field's name in the comment on a key of the stack file.
+func keyDescription(text string) string {
+	text = strings.TrimSuffix(strings.TrimSuffix(text, " Required."), " Optional.")
+	text = strings.ReplaceAll(strings.TrimPrefix(text, "is "), "](../", "](docs/")
+	return strings.ToUpper(text[:1]) + text[1:]
 }
 
 func (s clusterSchema) typeOf(t reflect.Type) pschema.TypeSpec {

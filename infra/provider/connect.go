@@ -9,6 +9,7 @@ import (
 
 	"github.com/pulumi/pulumi-go-provider/infer"
 
+	"weir/infra/provider/internal/adapter"
 	"weir/infra/provider/internal/lifecycle"
 	"weir/infra/stack/carry"
 	"weir/provision/connect"
@@ -39,7 +40,11 @@ func newConnect(env *Env) *Connect {
 	}}
 }
 
-func (c *Connect) descriptor() descriptor { return installed(infer.Resource(c), "cluster") }
+func (c *Connect) descriptor() descriptor {
+	d := installed(infer.Resource(c), "cluster")
+	d.traits.Defaults = adapter.Defaults{"plugins": adapter.Empty}
+	return d
+}
 
 // ConnectWorker is a machine that runs a Kafka Connect worker.
 type ConnectWorker struct {

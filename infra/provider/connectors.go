@@ -41,7 +41,9 @@ import (
 type Connectors struct{ env *Env }
 
 func (c Connectors) descriptor() descriptor {
-	return singleInstance(infer.Resource(&c), "cluster", "name")
+	d := singleInstance(infer.Resource(&c), "cluster", "name")
+	d.traits.Defaults = adapter.Defaults{"plugins": adapter.Empty}
+	return d
 }
 
 // Connector is a Kafka Connect connector.

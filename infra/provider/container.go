@@ -33,7 +33,8 @@ type Machine struct{ env *Env }
 
 // descriptor identifies a container by its name. deleteBeforeReplace gives it an empty disk.
 func (m Machine) descriptor() descriptor {
-	return descriptor{resource: infer.Resource(&m), rules: update.Rules{
+	traits := adapter.Traits{Defaults: adapter.Defaults{"publishedPort": adapter.Empty}}
+	return descriptor{resource: infer.Resource(&m), traits: traits, rules: update.Rules{
 		Identity: []string{"stack", "machine"}, Recreated: true,
 		Locations: func(inputs property.Map) []string { return []string{adapter.TextAt(inputs, "machine")} },
 	}}

@@ -8,7 +8,9 @@ import (
 	"sync"
 
 	"github.com/pulumi/pulumi-go-provider/infer"
+	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
+	"weir/infra/provider/internal/adapter"
 	"weir/infra/provider/internal/lifecycle"
 	"weir/infra/provider/internal/recorder"
 	"weir/infra/provider/internal/update"
@@ -69,6 +71,11 @@ func kafkaIdentity(name string) update.Identity { return update.Identity{Kind: k
 func (k *Kafka) descriptor() descriptor {
 	d := installed(infer.Resource(k), "cluster")
 	d.traits.Passive = []string{topicMinISRKey, "balance", "balanceTraffic"} // editing a topic must not need healthy brokers
+	d.traits.Defaults = adapter.Defaults{
+		"mode": property.New(string(kafka.ZooKeeper)), "receipt": property.New(true), "controllers": adapter.Empty,
+		"listeners": adapter.Empty, "externalListeners": adapter.Empty, "overrides": adapter.Empty,
+		"plugins": adapter.Empty,
+	}.WithFields[kafka.Options]()
 	d.rules.HandOver, d.removalWarnings = k.handOver, k.removalWarnings
 	return d
 }
@@ -115,13 +122,6 @@ type KafkaArgs struct {
 	Brokers []KafkaBroker `pulumi:"brokers"`
 	// The dedicated controllers. If unset in kraft mode, the brokers in voters are the controllers (combined mode).
 	Controllers []KafkaController `pulumi:"controllers,optional"`
-	// The machines whose brokers are also controllers in combined mode. Defaults to the five brokers with the
-	// lowest IDs.
-	Voters []string `pulumi:"voters,optional"`
-	// The metadata directory of dedicated controllers. Defaults to /var/lib/weir/kafka-controller.
-	ControllerDataDir *string `pulumi:"controllerDataDir,optional"`
-	// The heap size of dedicated controllers. Defaults to 192m.
-	ControllerHeap *string `pulumi:"controllerHeap,optional"`
 	// The ZooKeeper ensemble's client addresses, as host:port. Omit them in kraft mode.
 	ZooKeeper []string `pulumi:"zookeeper,optional"`
 	// The metadata mode, zookeeper or kraft. Defaults to zookeeper.
@@ -131,8 +131,6 @@ type KafkaArgs struct {
 	// The bind address: 0.0.0.0 or :: to listen on all interfaces. By default, each broker binds to its own
 	// address.
 	Bind *string `pulumi:"bind,optional"`
-	// The ZooKeeper chroot path under which the cluster stores its metadata. Defaults to the root.
-	Chroot *string `pulumi:"chroot,optional"`
 	// Custom listeners, used instead of port, tls and security. List the inter-broker listener first, and name
 	// the controller listener CONTROLLER.
 	Listeners []KafkaListener `pulumi:"listeners,optional"`
@@ -140,34 +138,11 @@ type KafkaArgs struct {
 	ExternalListeners []KafkaExternalListener `pulumi:"externalListeners,optional"`
 	// Server settings with secret values, such as ssl.keystore.password.
 	Secrets map[string]string `pulumi:"secrets,optional" provider:"secret"`
-	// Settings that override config on dedicated controllers.
-	ControllerConfig map[string]string `pulumi:"controllerConfig,optional"`
 	// Settings for the brokers on some machines. Later entries take precedence.
 	Overrides []KafkaOverride `pulumi:"overrides,optional"`
-	// The log levels of all brokers and controllers, keyed by logger name or root.
-	LogLevels map[string]string `pulumi:"logLevels,optional"`
-	// How long a broker may take to shut down before it is killed, in seconds. Defaults to 180.
-	ShutdownTimeoutSeconds *int `pulumi:"shutdownTimeoutSeconds,optional"`
-	// How long a broker that has lost the ends of its logs waits for other brokers to lead, in seconds, or -1 for no limit. Defaults to two minutes plus an estimate of the log recovery.
-	StartWaitSeconds *int `pulumi:"startWaitSeconds,optional"`
-	// The open file limit of each broker. Defaults to 100000, which is also the minimum.
-	OpenFiles *int `pulumi:"openFiles,optional"`
-	// How many brokers may restart at the same time, if they are in the same rack and share no partition. Defaults to 1.
-	MaxConcurrentRestarts *int `pulumi:"maxConcurrentRestarts,optional"`
-	// How fast a broker may copy the replicas that it has lost: a rate such as 80MiB/s, or auto. Defaults to no limit.
-	RebuildThrottle *string `pulumi:"rebuildThrottle,optional"`
-	// How long the cluster must stay healthy before each broker restarts, in seconds.
-	MinHealthySeconds *int `pulumi:"minHealthySeconds,optional"`
-	// A shell command that runs in the project directory before each broker restarts. The update stops if it fails.
-	BeforeRestart *string `pulumi:"beforeRestart,optional"`
-	// A shell command that runs in the project directory once each restarted broker is back. The update stops if it fails.
-	AfterRestart *string `pulumi:"afterRestart,optional"`
-	// How long beforeRestart or afterRestart may run, in seconds. Defaults to 600.
-	HookTimeoutSeconds *int `pulumi:"hookTimeoutSeconds,optional"`
+	kafka.Options
 	// Additional log directories besides dataDir, typically on other disks (JBOD).
 	MoreDataDirs []string `pulumi:"moreDataDirs,optional"`
-	// The space that a file keeps allocated on each data disk, such as 1g, for ops disk free. Defaults to no reserve.
-	DiskReserve *string `pulumi:"diskReserve,optional"`
 	// Whether a change that restarts brokers produces numbered canary records to a dedicated topic and counts
 	// them at the end. Defaults to true.
 	Receipt *bool `pulumi:"receipt,optional"`
@@ -199,9 +174,6 @@ type KafkaArgs struct {
 	Plugins []Plugin `pulumi:"plugins,optional"`
 	// Computed: the cluster's current feature levels, set only if this run will raise them.
 	Levels map[string]int `pulumi:"levels,optional"`
-	// Finalizes upgrades automatically by raising the feature levels to match the installed Kafka version. This happens
-	// on the next up after the one that upgrades the software, and cannot be undone.
-	RaiseLevels *bool `pulumi:"raiseLevels,optional"`
 	JavaService
 }
 
@@ -371,7 +343,8 @@ func (k *KafkaArgs) change(ctx context.Context, env *Env) policy.Change {
 		Declaration: k.declaration(), NoReceipt: !valueOr(k.Receipt, true), Stack: recorder.From(ctx).Stack(), Clients: env.clients(), Machines: env.machines(),
 		Consent: policy.Consent{
 			AcceptDataLoss: env.AcceptDataLoss, Unscanned: env.Unscanned, ConfirmIrreversible: consent.Covers(env.Finalize, k.Cluster),
-			RaiseLevels: value(k.RaiseLevels) && env.Repair == nil, ForceClosePorts: consent.Covers(env.DisconnectClients, k.Cluster), ExpireRecords: env.ExpireRecords,
+			RaiseLevels:     k.RaiseLevels && env.Repair == nil,
+			ForceClosePorts: consent.Covers(env.DisconnectClients, k.Cluster), ExpireRecords: env.ExpireRecords,
 		},
 		Warn: func(text string) { recorder.Warn(ctx, text) }, OnEvent: recorder.StepReporter(ctx),
 	}

@@ -17,8 +17,9 @@ func (k *KafkaArgs) pacing(ctx context.Context, env *Env) fleet.Pacing {
 		brokers[b.Machine] = restartgate.PacedBroker{ID: int32(b.ID), Address: b.Address, Host: b.Connection.Host(b.Machine)}
 	}
 	return restartgate.Pacing{
-		MinHealthySeconds: value(k.MinHealthySeconds), HookTimeoutSeconds: value(k.HookTimeoutSeconds),
-		BeforeRestart: value(k.BeforeRestart), AfterRestart: value(k.AfterRestart), Stack: recorder.From(ctx).Stack(), Dir: env.Project,
+		MinHealthySeconds: k.MinHealthySeconds, HookTimeoutSeconds: k.HookTimeoutSeconds,
+		BeforeRestart: k.BeforeRestart, AfterRestart: k.AfterRestart,
+		Stack: recorder.From(ctx).Stack(), Dir: env.Project,
 	}.For(brokers)
 }
 

@@ -97,7 +97,7 @@ func (k Kafka) Update(ctx context.Context, req infer.UpdateRequest[KafkaArgs, Ka
 
 // suggestFinalization names the second step of an upgrade, for which ops up prompts.
 func (c brokerChange) suggestFinalization(ctx context.Context) {
-	if c.pending || c.declared.Spec().Mode != kafka.KRaft || value(c.declared.RaiseLevels) {
+	if c.pending || c.declared.Spec().Mode != kafka.KRaft || c.declared.RaiseLevels {
 		return
 	}
 	if c.applied.Software().Version != c.declared.Software().Version {

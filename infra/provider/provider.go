@@ -37,6 +37,7 @@ import (
 	"weir/provision/kafka/procedure/reassign"
 	"weir/provision/machine/journal"
 	"weir/provision/message/hint"
+	"weir/provision/network"
 	"weir/provision/release"
 	"weir/provision/remote/timeout"
 	"weir/provision/workstation/consent"
@@ -55,6 +56,7 @@ func New(env *Env) (p.Provider, error) {
 	provider.Construct = env.construct
 	traits, secrets := env.kinds.traits, env.kinds.secrets()
 	// Each wrapper receives a request before those above it.
+	provider = adapter.WithDefaults(provider, traits)                  // an unset input equals its default
 	provider = adapter.WithSchema(provider, schema, Version)           // infer's schema has no descriptions and no Cluster
 	provider = update.WithHandover(provider, env.update)               // a rename or replacement must not delete a declared object
 	provider = adapter.WithSecrets(provider, secrets)                  // infer drops the secret markers in lists
@@ -135,7 +137,10 @@ func Run(ctx context.Context, cli CLI, sampler reassign.Sampler) error {
 	if err != nil {
 		return err
 	}
-	provider, env, err := open(Options{TimeoutFactor: slow, Consent: given, Sampler: sampler}, PulumiCLI, cli)
+	n := network.New()
+	defer n.Close()
+	options := Options{Network: n, TimeoutFactor: slow, Consent: given, Sampler: sampler}
+	provider, env, err := open(options, PulumiCLI, cli)
 	if err != nil {
 		return err
 	}

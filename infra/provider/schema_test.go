@@ -25,6 +25,7 @@ import (
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi-go-provider/integration"
 	pschema "github.com/pulumi/pulumi/pkg/v3/codegen/schema"
+	"weir/provision/network/networktest"
 )
 
 var rewrite = flag.Bool("update", false, "rewrite the schema")
@@ -37,7 +38,7 @@ const (
 )
 
 // kafkaInputsFile declares the settings that the stack file and the Kafka resource both embed.
-const kafkaInputsFile = "../../provision/kafka/spec.go"
+const kafkaInputsFile = "../../provision/kafka/options.go"
 
 // serve returns an in-process provider server with no open connections.
 func serve(t *testing.T) integration.Server {
@@ -50,7 +51,12 @@ func serveTo(t *testing.T, runs *Runs) integration.Server {
 	t.Helper()
 	pool := remote.NewPool(remote.WithDialer(remotetest.LoopbackDialer{}))
 	t.Cleanup(func() { _ = pool.Close() })
-	provider, err := New(&Env{Fleet: &fleet.Fleet{Pool: pool, Holder: "a test"}, Store: &release.Store{Dir: t.TempDir()}, Runs: runs})
+	env := &Env{
+		Fleet: &fleet.Fleet{Pool: pool, Holder: "a test"},
+		Store: &release.Store{Dir: t.TempDir()}, Runs: runs,
+	}
+	env.Network = networktest.New(t)
+	provider, err := New(env)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -74,7 +80,8 @@ type commented struct {
 func readComments(t *testing.T) comments {
 	t.Helper()
 	all := comments{}
-	for _, pattern := range []string{"*.go", "internal/lifecycle/*.go"} {
+	// The shared file comes first, because the provider has another type named Options.
+	for _, pattern := range []string{kafkaInputsFile, "*.go", "internal/lifecycle/*.go"} {
 		eachType(t, pattern, func(doc *ast.CommentGroup, declared *ast.TypeSpec) {
 			if s, is := declared.Type.(*ast.StructType); is && all[declared.Name.Name] == nil {
 				all[declared.Name.Name] = commentsOf(doc, s)
@@ -115,6 +122,9 @@ func commentsOf(doc *ast.CommentGroup, s *ast.StructType) *commented {
 		if f.Tag != nil {
 			name, _, _ := strings.Cut(reflect.StructTag(strings.Trim(f.Tag.Value, "`")).Get("pulumi"), ",")
 			c.fields[name] = line(f.Doc)
+			if strings.Contains(f.Tag.Value, "yaml:") {
+				c.fields[name] = keyDescription(strings.TrimPrefix(line(f.Doc), f.Names[0].Name+" "))
+			}
 		} else if len(f.Names) == 0 {
 			name, _, _ := strings.Cut(types.ExprString(f.Type), "[")
 			c.embedded = append(c.embedded, name[strings.LastIndex(name, ".")+1:])

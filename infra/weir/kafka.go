@@ -18,7 +18,7 @@ type Kafka struct {
 
 	// Whether each server may adopt an existing, manually started server that uses the same data directory.
 	Adopt pulumi.BoolPtrOutput `pulumi:"adopt"`
-	// A shell command that runs in the project directory once each restarted broker is back. The update stops if it fails.
+	// A shell command that runs on the workstation once each restarted broker is back. The run stops if it fails.
 	AfterRestart pulumi.StringPtrOutput `pulumi:"afterRestart"`
 	// Computed: the cluster's CA, which signs the brokers' certificates.
 	Authority CertificatePtrOutput `pulumi:"authority"`
@@ -28,7 +28,7 @@ type Kafka struct {
 	BalanceTraffic pulumi.BoolPtrOutput `pulumi:"balanceTraffic"`
 	// The arguments from before an unfinished change, which some machines may still reflect.
 	Before pulumi.MapArrayOutput `pulumi:"before"`
-	// A shell command that runs in the project directory before each broker restarts. The update stops if it fails.
+	// A shell command that runs on the workstation before each broker restarts. The run stops if it fails. See [Hooks](docs/changes.md#hooks).
 	BeforeRestart pulumi.StringPtrOutput `pulumi:"beforeRestart"`
 	// The bind address: 0.0.0.0 or :: to listen on all interfaces. By default, each broker binds to its own address.
 	Bind pulumi.StringPtrOutput `pulumi:"bind"`
@@ -40,7 +40,7 @@ type Kafka struct {
 	Certificates CertificateMapOutput `pulumi:"certificates"`
 	// Computed: the issuer chain of your own CA.
 	Chain pulumi.StringPtrOutput `pulumi:"chain"`
-	// The ZooKeeper chroot path under which the cluster stores its metadata. Defaults to the root.
+	// The ZooKeeper path under which the cluster stores its metadata, such as `/kafka`. Defaults to the root path.
 	Chroot pulumi.StringPtrOutput `pulumi:"chroot"`
 	// The name of the cluster that owns the machines.
 	Cluster pulumi.StringOutput `pulumi:"cluster"`
@@ -48,11 +48,11 @@ type Kafka struct {
 	Config pulumi.StringMapOutput `pulumi:"config"`
 	// The directory for configuration files. Defaults to a directory under /etc/weir.
 	ConfigDir pulumi.StringPtrOutput `pulumi:"configDir"`
-	// Settings that override config on dedicated controllers.
+	// Holds settings that override `config` on dedicated controllers.
 	ControllerConfig pulumi.StringMapOutput `pulumi:"controllerConfig"`
-	// The metadata directory of dedicated controllers. Defaults to /var/lib/weir/kafka-controller.
+	// The metadata directory of dedicated controllers. Defaults to `/var/lib/weir/kafka-controller`.
 	ControllerDataDir pulumi.StringPtrOutput `pulumi:"controllerDataDir"`
-	// The heap size of dedicated controllers. Defaults to 192m.
+	// The heap size (-Xmx) of dedicated controllers. Defaults to `192m`.
 	ControllerHeap pulumi.StringPtrOutput `pulumi:"controllerHeap"`
 	// The dedicated controllers. If unset in kraft mode, the brokers in voters are the controllers (combined mode).
 	Controllers KafkaControllerArrayOutput `pulumi:"controllers"`
@@ -62,7 +62,7 @@ type Kafka struct {
 	DeleteData pulumi.BoolPtrOutput `pulumi:"deleteData"`
 	// Computed: the digest of the release.
 	Digest pulumi.StringPtrOutput `pulumi:"digest"`
-	// The space that a file keeps allocated on each data disk, such as 1g, for ops disk free. Defaults to no reserve.
+	// The space that a file keeps allocated on each data disk of the brokers and controllers, such as `512m` or `1g`. Only `ops disk free` releases it. See [All disks are full](docs/data.md#all-disks-are-full). Defaults to no reserve.
 	DiskReserve pulumi.StringPtrOutput `pulumi:"diskReserve"`
 	// The differences from the last applied state that a refresh found, keyed by machine name.
 	Drift DifferenceArrayMapOutput `pulumi:"drift"`
@@ -70,7 +70,7 @@ type Kafka struct {
 	ExternalListeners KafkaExternalListenerArrayOutput `pulumi:"externalListeners"`
 	// The JVM heap size, such as 512m. By default, it is derived from the machine's memory.
 	Heap pulumi.StringPtrOutput `pulumi:"heap"`
-	// How long beforeRestart or afterRestart may run, in seconds. Defaults to 600.
+	// How long `beforeRestart` or `afterRestart` may run before it is killed. Defaults to `600`.
 	HookTimeoutSeconds pulumi.IntPtrOutput `pulumi:"hookTimeoutSeconds"`
 	// JVM options that replace the start script's garbage collector and compiler settings.
 	JvmOptions pulumi.StringPtrOutput `pulumi:"jvmOptions"`
@@ -78,15 +78,15 @@ type Kafka struct {
 	Levels pulumi.IntMapOutput `pulumi:"levels"`
 	// Custom listeners, used instead of port, tls and security. List the inter-broker listener first, and name the controller listener CONTROLLER.
 	Listeners KafkaListenerArrayOutput `pulumi:"listeners"`
-	// The log levels of all brokers and controllers, keyed by logger name or root.
+	// Maps logger names, or `root`, to their level on all brokers and controllers: `TRACE`, `DEBUG`, `INFO`, `WARN`, `ERROR` or `FATAL`. See [Log levels](docs/troubleshooting.md#log-levels).
 	LogLevels pulumi.StringMapOutput `pulumi:"logLevels"`
 	// The machines that were removed while unreachable. Their services could disrupt the cluster, so the next update that can reach them uninstalls the component.
 	Lost LostMachineArrayOutput `pulumi:"lost"`
 	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines ShownMapOutput `pulumi:"machines"`
-	// How many brokers may restart at the same time, if they are in the same rack and share no partition. Defaults to 1.
+	// How many brokers may restart at the same time, if they are in the same rack and share no partition. See [Restart in batches](docs/changes.md#restart-in-batches). Defaults to `1`.
 	MaxConcurrentRestarts pulumi.IntPtrOutput `pulumi:"maxConcurrentRestarts"`
-	// How long the cluster must stay healthy before each broker restarts, in seconds.
+	// How long the cluster must stay healthy before each broker restarts. See [Pace a restart](docs/changes.md#pace-a-restart).
 	MinHealthySeconds pulumi.IntPtrOutput `pulumi:"minHealthySeconds"`
 	// The metadata mode, zookeeper or kraft. Defaults to zookeeper.
 	Mode pulumi.StringPtrOutput `pulumi:"mode"`
@@ -94,7 +94,7 @@ type Kafka struct {
 	MoreDataDirs pulumi.StringArrayOutput `pulumi:"moreDataDirs"`
 	// Computed: the CA that is being rotated out, which signs for new nodes until the certificates are reissued.
 	OldAuthority CertificatePtrOutput `pulumi:"oldAuthority"`
-	// The open file limit of each broker. Defaults to 100000, which is also the minimum.
+	// The open file limit of each broker, which needs a file descriptor for every log segment and connection. It cannot be lower than the default. Defaults to `100000`.
 	OpenFiles pulumi.IntPtrOutput `pulumi:"openFiles"`
 	// Settings for the brokers on some machines. Later entries take precedence.
 	Overrides KafkaOverrideArrayOutput `pulumi:"overrides"`
@@ -104,9 +104,9 @@ type Kafka struct {
 	Plugins PluginArrayOutput `pulumi:"plugins"`
 	// The port of the plaintext listener. Defaults to 9092.
 	Port pulumi.IntPtrOutput `pulumi:"port"`
-	// Finalizes upgrades automatically by raising the feature levels to match the installed Kafka version. This happens on the next update after the one that upgrades the software, and cannot be undone.
+	// Finalizes upgrades automatically: the next `pulumi up` after an upgrade raises the feature levels to match the software. This cannot be undone.
 	RaiseLevels pulumi.BoolPtrOutput `pulumi:"raiseLevels"`
-	// How fast a broker may copy the replicas that it has lost: a rate such as 80MiB/s, or auto. Defaults to no limit.
+	// Limits how fast a broker copies the replicas that it has lost with a disk or a machine, and keeps leadership off it during the copy. It is a rate such as `80MiB/s`, or `auto`. See [Throttle a rebuild](docs/data.md#throttle-a-rebuild). Defaults to no limit.
 	RebuildThrottle pulumi.StringPtrOutput `pulumi:"rebuildThrottle"`
 	// Whether a change that restarts brokers produces numbered canary records to a dedicated topic and counts them at the end. Defaults to true.
 	Receipt pulumi.BoolPtrOutput `pulumi:"receipt"`
@@ -120,9 +120,9 @@ type Kafka struct {
 	Secrets pulumi.StringMapOutput `pulumi:"secrets"`
 	// Enables authentication on every listener and enforces ACLs. If unset, any client can perform any operation.
 	Security KafkaSecurityPtrOutput `pulumi:"security"`
-	// How long a broker may take to shut down before it is killed, in seconds. Defaults to 180.
+	// How long a broker may take to shut down. After that, it is killed, and has to recover its logs when it starts. Defaults to `180`.
 	ShutdownTimeoutSeconds pulumi.IntPtrOutput `pulumi:"shutdownTimeoutSeconds"`
-	// How long a broker that has lost the ends of its logs waits for other brokers to lead, in seconds, or -1 for no limit. Defaults to two minutes plus an estimate of the log recovery.
+	// How long a broker that has lost the ends of its logs waits for other brokers to lead, from `30` to `604800`, or `-1` for no limit. See [Power failures](docs/power-failures.md#the-bounded-wait). Defaults to two minutes plus an estimate of the log recovery.
 	StartWaitSeconds pulumi.IntPtrOutput `pulumi:"startWaitSeconds"`
 	// Adds TLS listeners for clients and for inter-broker traffic. If unset, TLS is disabled.
 	Tls KafkaTLSPtrOutput `pulumi:"tls"`
@@ -134,7 +134,7 @@ type Kafka struct {
 	Unfinished pulumi.StringPtrOutput `pulumi:"unfinished"`
 	// The system user that runs the servers. Defaults to a dedicated user.
 	User pulumi.StringPtrOutput `pulumi:"user"`
-	// The machines whose brokers are also controllers in combined mode. Defaults to the five brokers with the lowest IDs.
+	// Lists the machines whose brokers are also controllers in combined mode, at most five. All other brokers are brokers only. Defaults to the five brokers with the lowest IDs.
 	Voters pulumi.StringArrayOutput `pulumi:"voters"`
 	// The machines that missed the last change, each with the reason. The next update that can reach them applies it.
 	Waiting pulumi.StringMapOutput `pulumi:"waiting"`
@@ -203,7 +203,7 @@ func KafkaExists(ctx *pulumi.Context,
 type kafkaArgs struct {
 	// Whether each server may adopt an existing, manually started server that uses the same data directory.
 	Adopt *bool `pulumi:"adopt"`
-	// A shell command that runs in the project directory once each restarted broker is back. The update stops if it fails.
+	// A shell command that runs on the workstation once each restarted broker is back. The run stops if it fails.
 	AfterRestart *string `pulumi:"afterRestart"`
 	// Computed: the cluster's CA, which signs the brokers' certificates.
 	Authority *Certificate `pulumi:"authority"`
@@ -211,7 +211,7 @@ type kafkaArgs struct {
 	Balance *string `pulumi:"balance"`
 	// Whether those moves even out traffic too. Changing it causes no update.
 	BalanceTraffic *bool `pulumi:"balanceTraffic"`
-	// A shell command that runs in the project directory before each broker restarts. The update stops if it fails.
+	// A shell command that runs on the workstation before each broker restarts. The run stops if it fails. See [Hooks](docs/changes.md#hooks).
 	BeforeRestart *string `pulumi:"beforeRestart"`
 	// The bind address: 0.0.0.0 or :: to listen on all interfaces. By default, each broker binds to its own address.
 	Bind *string `pulumi:"bind"`
@@ -221,7 +221,7 @@ type kafkaArgs struct {
 	Certificates map[string]Certificate `pulumi:"certificates"`
 	// Computed: the issuer chain of your own CA.
 	Chain *string `pulumi:"chain"`
-	// The ZooKeeper chroot path under which the cluster stores its metadata. Defaults to the root.
+	// The ZooKeeper path under which the cluster stores its metadata, such as `/kafka`. Defaults to the root path.
 	Chroot *string `pulumi:"chroot"`
 	// The name of the cluster that owns the machines.
 	Cluster string `pulumi:"cluster"`
@@ -229,11 +229,11 @@ type kafkaArgs struct {
 	Config map[string]string `pulumi:"config"`
 	// The directory for configuration files. Defaults to a directory under /etc/weir.
 	ConfigDir *string `pulumi:"configDir"`
-	// Settings that override config on dedicated controllers.
+	// Holds settings that override `config` on dedicated controllers.
 	ControllerConfig map[string]string `pulumi:"controllerConfig"`
-	// The metadata directory of dedicated controllers. Defaults to /var/lib/weir/kafka-controller.
+	// The metadata directory of dedicated controllers. Defaults to `/var/lib/weir/kafka-controller`.
 	ControllerDataDir *string `pulumi:"controllerDataDir"`
-	// The heap size of dedicated controllers. Defaults to 192m.
+	// The heap size (-Xmx) of dedicated controllers. Defaults to `192m`.
 	ControllerHeap *string `pulumi:"controllerHeap"`
 	// The dedicated controllers. If unset in kraft mode, the brokers in voters are the controllers (combined mode).
 	Controllers []KafkaController `pulumi:"controllers"`
@@ -243,13 +243,13 @@ type kafkaArgs struct {
 	DeleteData *bool `pulumi:"deleteData"`
 	// Computed: the digest of the release.
 	Digest *string `pulumi:"digest"`
-	// The space that a file keeps allocated on each data disk, such as 1g, for ops disk free. Defaults to no reserve.
+	// The space that a file keeps allocated on each data disk of the brokers and controllers, such as `512m` or `1g`. Only `ops disk free` releases it. See [All disks are full](docs/data.md#all-disks-are-full). Defaults to no reserve.
 	DiskReserve *string `pulumi:"diskReserve"`
 	// Further listeners that have their own advertised addresses.
 	ExternalListeners []KafkaExternalListener `pulumi:"externalListeners"`
 	// The JVM heap size, such as 512m. By default, it is derived from the machine's memory.
 	Heap *string `pulumi:"heap"`
-	// How long beforeRestart or afterRestart may run, in seconds. Defaults to 600.
+	// How long `beforeRestart` or `afterRestart` may run before it is killed. Defaults to `600`.
 	HookTimeoutSeconds *int `pulumi:"hookTimeoutSeconds"`
 	// JVM options that replace the start script's garbage collector and compiler settings.
 	JvmOptions *string `pulumi:"jvmOptions"`
@@ -257,13 +257,13 @@ type kafkaArgs struct {
 	Levels map[string]int `pulumi:"levels"`
 	// Custom listeners, used instead of port, tls and security. List the inter-broker listener first, and name the controller listener CONTROLLER.
 	Listeners []KafkaListener `pulumi:"listeners"`
-	// The log levels of all brokers and controllers, keyed by logger name or root.
+	// Maps logger names, or `root`, to their level on all brokers and controllers: `TRACE`, `DEBUG`, `INFO`, `WARN`, `ERROR` or `FATAL`. See [Log levels](docs/troubleshooting.md#log-levels).
 	LogLevels map[string]string `pulumi:"logLevels"`
 	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines map[string]Shown `pulumi:"machines"`
-	// How many brokers may restart at the same time, if they are in the same rack and share no partition. Defaults to 1.
+	// How many brokers may restart at the same time, if they are in the same rack and share no partition. See [Restart in batches](docs/changes.md#restart-in-batches). Defaults to `1`.
 	MaxConcurrentRestarts *int `pulumi:"maxConcurrentRestarts"`
-	// How long the cluster must stay healthy before each broker restarts, in seconds.
+	// How long the cluster must stay healthy before each broker restarts. See [Pace a restart](docs/changes.md#pace-a-restart).
 	MinHealthySeconds *int `pulumi:"minHealthySeconds"`
 	// The metadata mode, zookeeper or kraft. Defaults to zookeeper.
 	Mode *string `pulumi:"mode"`
@@ -271,7 +271,7 @@ type kafkaArgs struct {
 	MoreDataDirs []string `pulumi:"moreDataDirs"`
 	// Computed: the CA that is being rotated out, which signs for new nodes until the certificates are reissued.
 	OldAuthority *Certificate `pulumi:"oldAuthority"`
-	// The open file limit of each broker. Defaults to 100000, which is also the minimum.
+	// The open file limit of each broker, which needs a file descriptor for every log segment and connection. It cannot be lower than the default. Defaults to `100000`.
 	OpenFiles *int `pulumi:"openFiles"`
 	// Settings for the brokers on some machines. Later entries take precedence.
 	Overrides []KafkaOverride `pulumi:"overrides"`
@@ -281,9 +281,9 @@ type kafkaArgs struct {
 	Plugins []Plugin `pulumi:"plugins"`
 	// The port of the plaintext listener. Defaults to 9092.
 	Port *int `pulumi:"port"`
-	// Finalizes upgrades automatically by raising the feature levels to match the installed Kafka version. This happens on the next update after the one that upgrades the software, and cannot be undone.
+	// Finalizes upgrades automatically: the next `pulumi up` after an upgrade raises the feature levels to match the software. This cannot be undone.
 	RaiseLevels *bool `pulumi:"raiseLevels"`
-	// How fast a broker may copy the replicas that it has lost: a rate such as 80MiB/s, or auto. Defaults to no limit.
+	// Limits how fast a broker copies the replicas that it has lost with a disk or a machine, and keeps leadership off it during the copy. It is a rate such as `80MiB/s`, or `auto`. See [Throttle a rebuild](docs/data.md#throttle-a-rebuild). Defaults to no limit.
 	RebuildThrottle *string `pulumi:"rebuildThrottle"`
 	// Whether a change that restarts brokers produces numbered canary records to a dedicated topic and counts them at the end. Defaults to true.
 	Receipt *bool `pulumi:"receipt"`
@@ -297,9 +297,9 @@ type kafkaArgs struct {
 	Secrets map[string]string `pulumi:"secrets"`
 	// Enables authentication on every listener and enforces ACLs. If unset, any client can perform any operation.
 	Security *KafkaSecurity `pulumi:"security"`
-	// How long a broker may take to shut down before it is killed, in seconds. Defaults to 180.
+	// How long a broker may take to shut down. After that, it is killed, and has to recover its logs when it starts. Defaults to `180`.
 	ShutdownTimeoutSeconds *int `pulumi:"shutdownTimeoutSeconds"`
-	// How long a broker that has lost the ends of its logs waits for other brokers to lead, in seconds, or -1 for no limit. Defaults to two minutes plus an estimate of the log recovery.
+	// How long a broker that has lost the ends of its logs waits for other brokers to lead, from `30` to `604800`, or `-1` for no limit. See [Power failures](docs/power-failures.md#the-bounded-wait). Defaults to two minutes plus an estimate of the log recovery.
 	StartWaitSeconds *int `pulumi:"startWaitSeconds"`
 	// Adds TLS listeners for clients and for inter-broker traffic. If unset, TLS is disabled.
 	Tls *KafkaTLS `pulumi:"tls"`
@@ -307,7 +307,7 @@ type kafkaArgs struct {
 	TopicMinInsyncReplicas map[string]int `pulumi:"topicMinInsyncReplicas"`
 	// The system user that runs the servers. Defaults to a dedicated user.
 	User *string `pulumi:"user"`
-	// The machines whose brokers are also controllers in combined mode. Defaults to the five brokers with the lowest IDs.
+	// Lists the machines whose brokers are also controllers in combined mode, at most five. All other brokers are brokers only. Defaults to the five brokers with the lowest IDs.
 	Voters []string `pulumi:"voters"`
 	// The ZooKeeper ensemble's client addresses, as host:port. Omit them in kraft mode.
 	Zookeeper []string `pulumi:"zookeeper"`
@@ -317,7 +317,7 @@ type kafkaArgs struct {
 type KafkaArgs struct {
 	// Whether each server may adopt an existing, manually started server that uses the same data directory.
 	Adopt pulumi.BoolPtrInput
-	// A shell command that runs in the project directory once each restarted broker is back. The update stops if it fails.
+	// A shell command that runs on the workstation once each restarted broker is back. The run stops if it fails.
 	AfterRestart pulumi.StringPtrInput
 	// Computed: the cluster's CA, which signs the brokers' certificates.
 	Authority CertificatePtrInput
@@ -325,7 +325,7 @@ type KafkaArgs struct {
 	Balance pulumi.StringPtrInput
 	// Whether those moves even out traffic too. Changing it causes no update.
 	BalanceTraffic pulumi.BoolPtrInput
-	// A shell command that runs in the project directory before each broker restarts. The update stops if it fails.
+	// A shell command that runs on the workstation before each broker restarts. The run stops if it fails. See [Hooks](docs/changes.md#hooks).
 	BeforeRestart pulumi.StringPtrInput
 	// The bind address: 0.0.0.0 or :: to listen on all interfaces. By default, each broker binds to its own address.
 	Bind pulumi.StringPtrInput
@@ -335,7 +335,7 @@ type KafkaArgs struct {
 	Certificates CertificateMapInput
 	// Computed: the issuer chain of your own CA.
 	Chain pulumi.StringPtrInput
-	// The ZooKeeper chroot path under which the cluster stores its metadata. Defaults to the root.
+	// The ZooKeeper path under which the cluster stores its metadata, such as `/kafka`. Defaults to the root path.
 	Chroot pulumi.StringPtrInput
 	// The name of the cluster that owns the machines.
 	Cluster pulumi.StringInput
@@ -343,11 +343,11 @@ type KafkaArgs struct {
 	Config pulumi.StringMapInput
 	// The directory for configuration files. Defaults to a directory under /etc/weir.
 	ConfigDir pulumi.StringPtrInput
-	// Settings that override config on dedicated controllers.
+	// Holds settings that override `config` on dedicated controllers.
 	ControllerConfig pulumi.StringMapInput
-	// The metadata directory of dedicated controllers. Defaults to /var/lib/weir/kafka-controller.
+	// The metadata directory of dedicated controllers. Defaults to `/var/lib/weir/kafka-controller`.
 	ControllerDataDir pulumi.StringPtrInput
-	// The heap size of dedicated controllers. Defaults to 192m.
+	// The heap size (-Xmx) of dedicated controllers. Defaults to `192m`.
 	ControllerHeap pulumi.StringPtrInput
 	// The dedicated controllers. If unset in kraft mode, the brokers in voters are the controllers (combined mode).
 	Controllers KafkaControllerArrayInput
@@ -357,13 +357,13 @@ type KafkaArgs struct {
 	DeleteData pulumi.BoolPtrInput
 	// Computed: the digest of the release.
 	Digest pulumi.StringPtrInput
-	// The space that a file keeps allocated on each data disk, such as 1g, for ops disk free. Defaults to no reserve.
+	// The space that a file keeps allocated on each data disk of the brokers and controllers, such as `512m` or `1g`. Only `ops disk free` releases it. See [All disks are full](docs/data.md#all-disks-are-full). Defaults to no reserve.
 	DiskReserve pulumi.StringPtrInput
 	// Further listeners that have their own advertised addresses.
 	ExternalListeners KafkaExternalListenerArrayInput
 	// The JVM heap size, such as 512m. By default, it is derived from the machine's memory.
 	Heap pulumi.StringPtrInput
-	// How long beforeRestart or afterRestart may run, in seconds. Defaults to 600.
+	// How long `beforeRestart` or `afterRestart` may run before it is killed. Defaults to `600`.
 	HookTimeoutSeconds pulumi.IntPtrInput
 	// JVM options that replace the start script's garbage collector and compiler settings.
 	JvmOptions pulumi.StringPtrInput
@@ -371,13 +371,13 @@ type KafkaArgs struct {
 	Levels pulumi.IntMapInput
 	// Custom listeners, used instead of port, tls and security. List the inter-broker listener first, and name the controller listener CONTROLLER.
 	Listeners KafkaListenerArrayInput
-	// The log levels of all brokers and controllers, keyed by logger name or root.
+	// Maps logger names, or `root`, to their level on all brokers and controllers: `TRACE`, `DEBUG`, `INFO`, `WARN`, `ERROR` or `FATAL`. See [Log levels](docs/troubleshooting.md#log-levels).
 	LogLevels pulumi.StringMapInput
 	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines ShownMapInput
-	// How many brokers may restart at the same time, if they are in the same rack and share no partition. Defaults to 1.
+	// How many brokers may restart at the same time, if they are in the same rack and share no partition. See [Restart in batches](docs/changes.md#restart-in-batches). Defaults to `1`.
 	MaxConcurrentRestarts pulumi.IntPtrInput
-	// How long the cluster must stay healthy before each broker restarts, in seconds.
+	// How long the cluster must stay healthy before each broker restarts. See [Pace a restart](docs/changes.md#pace-a-restart).
 	MinHealthySeconds pulumi.IntPtrInput
 	// The metadata mode, zookeeper or kraft. Defaults to zookeeper.
 	Mode pulumi.StringPtrInput
@@ -385,7 +385,7 @@ type KafkaArgs struct {
 	MoreDataDirs pulumi.StringArrayInput
 	// Computed: the CA that is being rotated out, which signs for new nodes until the certificates are reissued.
 	OldAuthority CertificatePtrInput
-	// The open file limit of each broker. Defaults to 100000, which is also the minimum.
+	// The open file limit of each broker, which needs a file descriptor for every log segment and connection. It cannot be lower than the default. Defaults to `100000`.
 	OpenFiles pulumi.IntPtrInput
 	// Settings for the brokers on some machines. Later entries take precedence.
 	Overrides KafkaOverrideArrayInput
@@ -395,9 +395,9 @@ type KafkaArgs struct {
 	Plugins PluginArrayInput
 	// The port of the plaintext listener. Defaults to 9092.
 	Port pulumi.IntPtrInput
-	// Finalizes upgrades automatically by raising the feature levels to match the installed Kafka version. This happens on the next update after the one that upgrades the software, and cannot be undone.
+	// Finalizes upgrades automatically: the next `pulumi up` after an upgrade raises the feature levels to match the software. This cannot be undone.
 	RaiseLevels pulumi.BoolPtrInput
-	// How fast a broker may copy the replicas that it has lost: a rate such as 80MiB/s, or auto. Defaults to no limit.
+	// Limits how fast a broker copies the replicas that it has lost with a disk or a machine, and keeps leadership off it during the copy. It is a rate such as `80MiB/s`, or `auto`. See [Throttle a rebuild](docs/data.md#throttle-a-rebuild). Defaults to no limit.
 	RebuildThrottle pulumi.StringPtrInput
 	// Whether a change that restarts brokers produces numbered canary records to a dedicated topic and counts them at the end. Defaults to true.
 	Receipt pulumi.BoolPtrInput
@@ -411,9 +411,9 @@ type KafkaArgs struct {
 	Secrets pulumi.StringMapInput
 	// Enables authentication on every listener and enforces ACLs. If unset, any client can perform any operation.
 	Security KafkaSecurityPtrInput
-	// How long a broker may take to shut down before it is killed, in seconds. Defaults to 180.
+	// How long a broker may take to shut down. After that, it is killed, and has to recover its logs when it starts. Defaults to `180`.
 	ShutdownTimeoutSeconds pulumi.IntPtrInput
-	// How long a broker that has lost the ends of its logs waits for other brokers to lead, in seconds, or -1 for no limit. Defaults to two minutes plus an estimate of the log recovery.
+	// How long a broker that has lost the ends of its logs waits for other brokers to lead, from `30` to `604800`, or `-1` for no limit. See [Power failures](docs/power-failures.md#the-bounded-wait). Defaults to two minutes plus an estimate of the log recovery.
 	StartWaitSeconds pulumi.IntPtrInput
 	// Adds TLS listeners for clients and for inter-broker traffic. If unset, TLS is disabled.
 	Tls KafkaTLSPtrInput
@@ -421,7 +421,7 @@ type KafkaArgs struct {
 	TopicMinInsyncReplicas pulumi.IntMapInput
 	// The system user that runs the servers. Defaults to a dedicated user.
 	User pulumi.StringPtrInput
-	// The machines whose brokers are also controllers in combined mode. Defaults to the five brokers with the lowest IDs.
+	// Lists the machines whose brokers are also controllers in combined mode, at most five. All other brokers are brokers only. Defaults to the five brokers with the lowest IDs.
 	Voters pulumi.StringArrayInput
 	// The ZooKeeper ensemble's client addresses, as host:port. Omit them in kraft mode.
 	Zookeeper pulumi.StringArrayInput
@@ -469,7 +469,7 @@ func (o KafkaOutput) Adopt() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.BoolPtrOutput { return v.Adopt }).(pulumi.BoolPtrOutput)
 }
 
-// A shell command that runs in the project directory once each restarted broker is back. The update stops if it fails.
+// A shell command that runs on the workstation once each restarted broker is back. The run stops if it fails.
 func (o KafkaOutput) AfterRestart() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.AfterRestart }).(pulumi.StringPtrOutput)
 }
@@ -494,7 +494,7 @@ func (o KafkaOutput) Before() pulumi.MapArrayOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.MapArrayOutput { return v.Before }).(pulumi.MapArrayOutput)
 }
 
-// A shell command that runs in the project directory before each broker restarts. The update stops if it fails.
+// A shell command that runs on the workstation before each broker restarts. The run stops if it fails. See [Hooks](docs/changes.md#hooks).
 func (o KafkaOutput) BeforeRestart() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.BeforeRestart }).(pulumi.StringPtrOutput)
 }
@@ -524,7 +524,7 @@ func (o KafkaOutput) Chain() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.Chain }).(pulumi.StringPtrOutput)
 }
 
-// The ZooKeeper chroot path under which the cluster stores its metadata. Defaults to the root.
+// The ZooKeeper path under which the cluster stores its metadata, such as `/kafka`. Defaults to the root path.
 func (o KafkaOutput) Chroot() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.Chroot }).(pulumi.StringPtrOutput)
 }
@@ -544,17 +544,17 @@ func (o KafkaOutput) ConfigDir() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.ConfigDir }).(pulumi.StringPtrOutput)
 }
 
-// Settings that override config on dedicated controllers.
+// Holds settings that override `config` on dedicated controllers.
 func (o KafkaOutput) ControllerConfig() pulumi.StringMapOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringMapOutput { return v.ControllerConfig }).(pulumi.StringMapOutput)
 }
 
-// The metadata directory of dedicated controllers. Defaults to /var/lib/weir/kafka-controller.
+// The metadata directory of dedicated controllers. Defaults to `/var/lib/weir/kafka-controller`.
 func (o KafkaOutput) ControllerDataDir() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.ControllerDataDir }).(pulumi.StringPtrOutput)
 }
 
-// The heap size of dedicated controllers. Defaults to 192m.
+// The heap size (-Xmx) of dedicated controllers. Defaults to `192m`.
 func (o KafkaOutput) ControllerHeap() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.ControllerHeap }).(pulumi.StringPtrOutput)
 }
@@ -579,7 +579,7 @@ func (o KafkaOutput) Digest() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.Digest }).(pulumi.StringPtrOutput)
 }
 
-// The space that a file keeps allocated on each data disk, such as 1g, for ops disk free. Defaults to no reserve.
+// The space that a file keeps allocated on each data disk of the brokers and controllers, such as `512m` or `1g`. Only `ops disk free` releases it. See [All disks are full](docs/data.md#all-disks-are-full). Defaults to no reserve.
 func (o KafkaOutput) DiskReserve() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.DiskReserve }).(pulumi.StringPtrOutput)
 }
@@ -599,7 +599,7 @@ func (o KafkaOutput) Heap() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.Heap }).(pulumi.StringPtrOutput)
 }
 
-// How long beforeRestart or afterRestart may run, in seconds. Defaults to 600.
+// How long `beforeRestart` or `afterRestart` may run before it is killed. Defaults to `600`.
 func (o KafkaOutput) HookTimeoutSeconds() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.IntPtrOutput { return v.HookTimeoutSeconds }).(pulumi.IntPtrOutput)
 }
@@ -619,7 +619,7 @@ func (o KafkaOutput) Listeners() KafkaListenerArrayOutput {
 	return o.ApplyT(func(v *Kafka) KafkaListenerArrayOutput { return v.Listeners }).(KafkaListenerArrayOutput)
 }
 
-// The log levels of all brokers and controllers, keyed by logger name or root.
+// Maps logger names, or `root`, to their level on all brokers and controllers: `TRACE`, `DEBUG`, `INFO`, `WARN`, `ERROR` or `FATAL`. See [Log levels](docs/troubleshooting.md#log-levels).
 func (o KafkaOutput) LogLevels() pulumi.StringMapOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringMapOutput { return v.LogLevels }).(pulumi.StringMapOutput)
 }
@@ -634,12 +634,12 @@ func (o KafkaOutput) Machines() ShownMapOutput {
 	return o.ApplyT(func(v *Kafka) ShownMapOutput { return v.Machines }).(ShownMapOutput)
 }
 
-// How many brokers may restart at the same time, if they are in the same rack and share no partition. Defaults to 1.
+// How many brokers may restart at the same time, if they are in the same rack and share no partition. See [Restart in batches](docs/changes.md#restart-in-batches). Defaults to `1`.
 func (o KafkaOutput) MaxConcurrentRestarts() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.IntPtrOutput { return v.MaxConcurrentRestarts }).(pulumi.IntPtrOutput)
 }
 
-// How long the cluster must stay healthy before each broker restarts, in seconds.
+// How long the cluster must stay healthy before each broker restarts. See [Pace a restart](docs/changes.md#pace-a-restart).
 func (o KafkaOutput) MinHealthySeconds() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.IntPtrOutput { return v.MinHealthySeconds }).(pulumi.IntPtrOutput)
 }
@@ -659,7 +659,7 @@ func (o KafkaOutput) OldAuthority() CertificatePtrOutput {
 	return o.ApplyT(func(v *Kafka) CertificatePtrOutput { return v.OldAuthority }).(CertificatePtrOutput)
 }
 
-// The open file limit of each broker. Defaults to 100000, which is also the minimum.
+// The open file limit of each broker, which needs a file descriptor for every log segment and connection. It cannot be lower than the default. Defaults to `100000`.
 func (o KafkaOutput) OpenFiles() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.IntPtrOutput { return v.OpenFiles }).(pulumi.IntPtrOutput)
 }
@@ -684,12 +684,12 @@ func (o KafkaOutput) Port() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.IntPtrOutput { return v.Port }).(pulumi.IntPtrOutput)
 }
 
-// Finalizes upgrades automatically by raising the feature levels to match the installed Kafka version. This happens on the next update after the one that upgrades the software, and cannot be undone.
+// Finalizes upgrades automatically: the next `pulumi up` after an upgrade raises the feature levels to match the software. This cannot be undone.
 func (o KafkaOutput) RaiseLevels() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.BoolPtrOutput { return v.RaiseLevels }).(pulumi.BoolPtrOutput)
 }
 
-// How fast a broker may copy the replicas that it has lost: a rate such as 80MiB/s, or auto. Defaults to no limit.
+// Limits how fast a broker copies the replicas that it has lost with a disk or a machine, and keeps leadership off it during the copy. It is a rate such as `80MiB/s`, or `auto`. See [Throttle a rebuild](docs/data.md#throttle-a-rebuild). Defaults to no limit.
 func (o KafkaOutput) RebuildThrottle() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.RebuildThrottle }).(pulumi.StringPtrOutput)
 }
@@ -724,12 +724,12 @@ func (o KafkaOutput) Security() KafkaSecurityPtrOutput {
 	return o.ApplyT(func(v *Kafka) KafkaSecurityPtrOutput { return v.Security }).(KafkaSecurityPtrOutput)
 }
 
-// How long a broker may take to shut down before it is killed, in seconds. Defaults to 180.
+// How long a broker may take to shut down. After that, it is killed, and has to recover its logs when it starts. Defaults to `180`.
 func (o KafkaOutput) ShutdownTimeoutSeconds() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.IntPtrOutput { return v.ShutdownTimeoutSeconds }).(pulumi.IntPtrOutput)
 }
 
-// How long a broker that has lost the ends of its logs waits for other brokers to lead, in seconds, or -1 for no limit. Defaults to two minutes plus an estimate of the log recovery.
+// How long a broker that has lost the ends of its logs waits for other brokers to lead, from `30` to `604800`, or `-1` for no limit. See [Power failures](docs/power-failures.md#the-bounded-wait). Defaults to two minutes plus an estimate of the log recovery.
 func (o KafkaOutput) StartWaitSeconds() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.IntPtrOutput { return v.StartWaitSeconds }).(pulumi.IntPtrOutput)
 }
@@ -759,7 +759,7 @@ func (o KafkaOutput) User() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.User }).(pulumi.StringPtrOutput)
 }
 
-// The machines whose brokers are also controllers in combined mode. Defaults to the five brokers with the lowest IDs.
+// Lists the machines whose brokers are also controllers in combined mode, at most five. All other brokers are brokers only. Defaults to the five brokers with the lowest IDs.
 func (o KafkaOutput) Voters() pulumi.StringArrayOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringArrayOutput { return v.Voters }).(pulumi.StringArrayOutput)
 }

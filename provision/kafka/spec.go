@@ -48,18 +48,8 @@ type Spec struct {
 	// Controllers lists the dedicated controllers, which may share a machine with a broker. If it is empty, a
 	// KRaft cluster runs in combined mode.
 	Controllers []Controller
-	// Voters lists the machines whose brokers are also controllers. It cannot be combined with Controllers. The
-	// default is the MaxControllers brokers with the lowest IDs.
-	Voters []string
-	// ControllerDataDir is the metadata directory of the dedicated controllers, and ControllerHeap is their
-	// heap size, such as "512m". The defaults are a separate controller directory and 192m.
-	ControllerDataDir, ControllerHeap string
-	// DiskReserve is the space to keep allocated on each file system with a data directory, such as "1g". The default is none.
-	DiskReserve string
-	// ZooKeeper lists the ensemble's client addresses as host:port. Chroot is the optional znode path under
-	// which the cluster stores its data, such as "/kafka".
+	// ZooKeeper lists the ensemble's client addresses as host:port.
 	ZooKeeper []string
-	Chroot    string
 	// ControllerPort and ControllerProtocol are the port and security protocol of the controller listener. The
 	// defaults are DefaultControllerPort and Plaintext.
 	ControllerPort     int
@@ -71,28 +61,8 @@ type Spec struct {
 	ExternalListeners []ExternalListener
 	// Secrets holds settings like those in Config, but only the service user can read their values.
 	Secrets map[string]string
-	// ControllerConfig overrides settings in Config for dedicated controllers.
-	ControllerConfig map[string]string
 	// Overrides replaces settings for some brokers. Later entries take precedence; see [Spec.BrokerNode].
 	Overrides []Override
-	// LogLevels maps logger names to their level on all brokers and controllers; see [Version.LogLevels].
-	LogLevels map[string]string
-	// ShutdownTimeoutSeconds is how long a broker may take to stop before it is killed. The default is 180.
-	ShutdownTimeoutSeconds int
-	// StartWaitSeconds is how long a broker that is missing the ends of its logs waits for other leaders, or -1 for no limit. The default
-	// is two minutes plus an estimate of the log recovery.
-	StartWaitSeconds int
-	// OpenFiles is the open file limit of a broker. The default and the minimum is [OpenFiles].
-	OpenFiles int
-	// MaxConcurrentRestarts is how many brokers may restart together. The default is 1. No file on a machine depends on it.
-	MaxConcurrentRestarts int
-	// RebuildThrottle limits how fast a broker copies the replicas that it has lost: [AutoThrottle], or a rate such as
-	// "80MiB/s". The default is no limit. No file on a machine depends on it.
-	RebuildThrottle string
-	// MinHealthySeconds is how long the cluster must stay healthy before each broker restarts. BeforeRestart and AfterRestart are
-	// shell commands for each restart, which HookTimeoutSeconds limits. No file on a machine depends on them.
-	MinHealthySeconds, HookTimeoutSeconds int
-	BeforeRestart, AfterRestart           string
 	// TLS, if not nil, adds two encrypted listeners.
 	TLS *TLS
 	// Security, if not nil, requires every client to authenticate with a certificate or password. It requires
@@ -101,8 +71,7 @@ type Spec struct {
 	// Plugins lists the plugins that Release contains; see [WithPlugins].
 	Plugins []plugin.Plugin
 
-	// RaiseLevels finalizes an upgrade in the update after it, which cannot be undone.
-	RaiseLevels bool `json:",omitempty"`
+	Options
 	// Service configures each broker's process. Its Config is merged into server.properties.
 	jvm.Service
 

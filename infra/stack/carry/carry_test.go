@@ -18,7 +18,7 @@ type (
 	}
 )
 
-func TestOver_CopiesFieldsByName(t *testing.T) {
+func TestCopy_CopiesFieldsByName(t *testing.T) {
 	port, heap := 9092, "512m"
 	from := struct {
 		JVMOptions, Mode, Empty, Kept string

@@ -26,7 +26,7 @@ func keysOf(t reflect.Type, found map[string]bool) {
 	for _, f := range reflect.VisibleFields(t) {
 		key := f.Tag.Get("yaml")
 		name := t.Name() + "." + key
-		if key == "" || key == "-" || found[name] {
+		if f.Anonymous || key == "" || key == "-" || found[name] {
 			continue
 		}
 		found[name] = true

@@ -8,11 +8,11 @@
 //
 // # Adding a key
 //
-// These steps add a setting of the brokers. The other sections have the same layers.
+// These steps add a setting of the brokers. The other sections have the same layers, but no shared struct.
 //
-//  1. Add a field of the same name to Kafka in this file, to KafkaArgs in infra/provider/kafka.go, and to Spec in
-//     provision/kafka/spec.go. Package carry copies it between them, and TestKeys_ReachTheProvider fails if it
-//     cannot. Tag the field in this file json:",omitempty".
+//  1. Add a field to Options in provision/kafka/options.go, which the stack file, the resource and the spec embed.
+//     A key whose type differs between them needs a field of the same name in Kafka in this file, in KafkaArgs in
+//     infra/provider/kafka.go, and in kafka.Spec. Package carry copies it, which TestKeys_ReachTheProvider checks.
 //  2. In provision/kafka, use the field, check it in validate.go, and parse it back in read.go, which recovery uses.
 //  3. Add its row to infra/stack/component/kafka/keys.go, with the effect of a change, its risks and whether it
 //     can be recovered. The reference, the review of a change and the message of ops stack recover are derived from
@@ -29,6 +29,7 @@ package config
 import (
 	"time"
 
+	"weir/provision/kafka"
 	"weir/provision/remote"
 )
 
@@ -53,46 +54,46 @@ type Config struct {
 	Kafka *Kafka `yaml:"kafka"`
 	// HDFS installs a Hadoop file system on the same machines. Use `{}` for a NameNode on the first machine and
 	// a DataNode on every machine.
-	HDFS *HDFS `yaml:"hdfs" json:",omitempty"`
+	HDFS *HDFS `yaml:"hdfs"`
 	// Spark installs the Spark cluster that runs jobs of kind `spark`. If omitted, Spark is not installed.
-	Spark *Spark `yaml:"spark" json:",omitempty"`
+	Spark *Spark `yaml:"spark"`
 	// Connect runs Kafka Connect workers, with their connectors and mirrors. See [Kafka Connect](../connect.md).
 	// If omitted, no workers are installed.
-	Connect *Connect `yaml:"connect" json:",omitempty"`
+	Connect *Connect `yaml:"connect"`
 	// Backups lists continuous backups of topics and their consumer group offsets. See [Backups](../backups.md).
-	Backups []Backup `yaml:"backups" json:",omitempty"`
+	Backups []Backup `yaml:"backups"`
 	// Monitoring enables metrics and alerts. Use `{}` to collect metrics from all machines and run Prometheus
 	// on the first one. If omitted, monitoring is disabled.
-	Monitoring *Monitoring `yaml:"monitoring" json:",omitempty"`
+	Monitoring *Monitoring `yaml:"monitoring"`
 	// Topics lists the cluster's topics. The topics that jobs need are appended automatically.
 	Topics []Topic `yaml:"topics"`
 	// Users maps each username to its permissions in a secured cluster. weir generates a password for each user
 	// unless the secret `password.NAME` is set.
-	Users map[string]User `yaml:"users" json:",omitempty"`
+	Users map[string]User `yaml:"users"`
 	// DefaultQuotas sets the per-broker quotas of every declared user, with the same names as a user's `quotas`, which
 	// override them. They do not apply to weir's own clients. It requires `kafka.security`.
-	DefaultQuotas map[string]float64 `yaml:"defaultQuotas" json:",omitempty"`
+	DefaultQuotas map[string]float64 `yaml:"defaultQuotas"`
 	// ExternalUsers lists the users that applications manage in their own stacks. A trailing `*` matches by prefix.
 	// `ops drift` and `ops verify` do not report them as undeclared. It does not limit what an application can grant.
-	ExternalUsers []string `yaml:"externalUsers" json:",omitempty"`
+	ExternalUsers []string `yaml:"externalUsers"`
 	// Jobs lists the programs that run on the machines.
 	Jobs []Job `yaml:"jobs"`
 	// Include lists files that declare more topics, users and connectors, by their paths in the project directory.
 	// In a stack file, an entry of the form `{file: PATH, prefixes: [PREFIX]}` confines the file to names with those
 	// prefixes. The limits are 200 files and 4 MiB in total. See [Team files](../team-files.md).
-	Include []string `yaml:"include" json:",omitempty"`
+	Include []string `yaml:"include"`
 	// TopicRules restricts the topics that the stack file and its included files may declare.
-	TopicRules TopicRules `yaml:"topicRules" json:",omitzero"`
+	TopicRules TopicRules `yaml:"topicRules"`
 	// RequireConfirmation makes every change that [expires records](../data.md#changes-that-expire-records) require
 	// `--yes-delete-data`. Without a terminal, `ops up` then also requires `--yes`, unless all machines are containers.
 	// Defaults to `true`.
-	RequireConfirmation *bool `yaml:"requireConfirmation" json:",omitempty"`
+	RequireConfirmation *bool `yaml:"requireConfirmation"`
 	// Verify makes `pulumi up` end every change with the checks of `ops verify`. It then fails if they fail or a change
 	// was deferred. See [Verify an update](../pulumi.md#verify-an-update). Defaults to `true`.
-	Verify *bool `yaml:"verify" json:",omitempty"`
+	Verify *bool `yaml:"verify"`
 	// HideInventory renames the stack output `cluster` to `__cluster`, so that `pulumi up` does not print its hundreds
 	// of lines. `ops` reads either name. `ops init` and `ops adopt` set it.
-	HideInventory bool `yaml:"hideInventory" json:",omitempty"`
+	HideInventory bool `yaml:"hideInventory"`
 
 	// Included holds the files that Include lists. Topics, Users and Connect already contain their entries.
 	Included []IncludedFile `yaml:"-" json:"-"`
@@ -143,7 +144,7 @@ type Machine struct {
 	Architecture string `yaml:"architecture"`
 	// Rack is the machine's failure domain, such as a rack, a room or an availability zone. The replicas of
 	// each partition are spread across racks. If one broker has a rack, all brokers must have one. Optional.
-	Rack string `yaml:"rack" json:",omitempty"`
+	Rack string `yaml:"rack"`
 }
 
 // SSH configures how weir connects to machines other than containers.
@@ -216,7 +217,7 @@ type Containers struct {
 	// BasePort publishes ports on 127.0.0.1, for [engines without a route](../testing.md#docker-engines) to the containers. The
 	// container with the Nth address of the subnet gets `basePort` + 2N for SSH, and the next port for an external listener on port 9192,
 	// which needs no `advertised`. Optional.
-	BasePort int `yaml:"basePort" json:",omitempty"`
+	BasePort int `yaml:"basePort"`
 }
 
 // Java controls the installation of a Java runtime on machines that do not have one.
@@ -301,50 +302,39 @@ type Kafka struct {
 	Version string `yaml:"version" number:"text"`
 	// Mode is the metadata mode, `zookeeper` or `kraft`. Kafka 4 supports only `kraft`.
 	// Defaults to `zookeeper`.
-	Mode string `yaml:"mode" json:",omitempty"`
+	Mode string `yaml:"mode"`
 	// Brokers maps machine names to broker IDs. Defaults to all machines, numbered in order from 0.
 	Brokers map[string]int32 `yaml:"brokers"`
 	// Controllers maps machine names to the node IDs of dedicated controllers, such as 3001. The IDs must
 	// differ from all broker IDs. A controller can share its machine with a broker. If omitted in KRaft mode,
 	// the brokers in `voters` are also the controllers (combined mode).
-	Controllers map[string]int32 `yaml:"controllers" json:",omitempty"`
-	// Voters lists the machines whose brokers are also controllers in combined mode, at most five. All other
-	// brokers are brokers only. Defaults to the five brokers with the lowest IDs.
-	Voters []string `yaml:"voters" json:",omitempty"`
-	// ControllerDataDir is the metadata directory of dedicated controllers.
-	// Defaults to `/var/lib/weir/kafka-controller`.
-	ControllerDataDir string `yaml:"controllerDataDir" json:",omitempty"`
-	// ControllerHeap is the heap size (-Xmx) of dedicated controllers. Defaults to `192m`.
-	ControllerHeap string `yaml:"controllerHeap" number:"text" json:",omitempty"`
+	Controllers map[string]int32 `yaml:"controllers"`
 	// Port is the port of the plaintext listener. Defaults to `9092`.
 	Port int `yaml:"port"`
 	// Listeners defines custom listeners, which replace `port`, `tls` and `security`. They require a cluster
 	// without ZooKeeper. The first one is the inter-broker listener. Configure their authentication and
 	// encryption under `config`, using Kafka's own settings.
-	Listeners []Listener `yaml:"listeners" json:",omitempty"`
+	Listeners []Listener `yaml:"listeners"`
 	// ExternalListeners adds listeners that have their own advertised addresses, for clients outside the
 	// cluster's network. They work with `tls` and `security`, and with custom `listeners`.
-	ExternalListeners []ExternalListener `yaml:"externalListeners" json:",omitempty"`
+	ExternalListeners []ExternalListener `yaml:"externalListeners"`
 	// Secrets lists the server settings whose values are stored as stack secrets. For example, set
 	// `ssl.keystore.password` with `ops secret set kafka.ssl.keystore.password`.
-	Secrets []string `yaml:"secrets" json:",omitempty"`
+	Secrets []string `yaml:"secrets"`
 	// TLS adds encrypted listeners for clients and for inter-broker traffic. Use `{}` for the default ports. If
 	// omitted, nothing is encrypted.
-	TLS *TLS `yaml:"tls" json:",omitempty"`
+	TLS *TLS `yaml:"tls"`
 	// Security enables authentication, by client certificate (mTLS) or password (SASL/SCRAM), and enforces
 	// ACLs. It requires `tls` and a cluster without ZooKeeper. Use `{}` for the default port. If omitted,
 	// anyone who can reach a broker can read and write.
-	Security *Security `yaml:"security" json:",omitempty"`
+	Security *Security `yaml:"security"`
 	// AllowAnonymous confirms that clients may connect without credentials. Such a cluster needs this key or `plain`,
 	// unless all of its machines are containers. See [Security](../security.md#anonymous-access).
-	AllowAnonymous bool `yaml:"allowAnonymous" json:",omitempty"`
+	AllowAnonymous bool `yaml:"allowAnonymous"`
 	// Bind makes the brokers listen on all interfaces. It must be `0.0.0.0` or `::`. It also applies to monitoring,
 	// unless `monitoring.bind` is set. Defaults to each machine's
 	// address.
 	Bind string `yaml:"bind"`
-	// Chroot is the ZooKeeper path under which the cluster stores its metadata, such as `/kafka`.
-	// Defaults to the root path.
-	Chroot string `yaml:"chroot"`
 	// Heap is the JVM heap size (-Xmx), such as `512m`. Defaults to a quarter of the machine's memory, at most
 	// 6 GB.
 	Heap string `yaml:"heap" number:"text"`
@@ -362,53 +352,18 @@ type Kafka struct {
 	DataDir string `yaml:"dataDir"`
 	// DataDirs lists one log directory per disk for brokers with several disks (JBOD). Use it instead of
 	// `dataDir`.
-	DataDirs []string `yaml:"dataDirs" json:",omitempty"`
-	// DiskReserve is the space that a file keeps allocated on each data disk of the brokers and controllers, such as
-	// `512m` or `1g`. Only `ops disk free` releases it. See [All disks are full](../data.md#all-disks-are-full).
-	// Defaults to no reserve.
-	DiskReserve string `yaml:"diskReserve" number:"text" json:",omitempty"`
+	DataDirs []string `yaml:"dataDirs"`
 	// Plain omits weir's additional defaults, so that the properties files contain only the settings from the
 	// original article and from `config`. All other settings keep Kafka's defaults.
 	Plain bool `yaml:"plain"`
 	// Config holds additional settings for server.properties. Settings that have a dedicated key in the stack
 	// file are rejected.
 	Config Settings `yaml:"config"`
-	// ControllerConfig holds settings that override `config` on dedicated controllers.
-	ControllerConfig Settings `yaml:"controllerConfig" json:",omitempty"`
 	// Overrides gives the brokers on some machines their own heap size, JVM options, log directories or
 	// settings. If several entries list a machine, the later ones take precedence. See
 	// [Settings per machine](../stack-file.md#settings-per-machine).
-	Overrides []Override `yaml:"overrides" json:",omitempty"`
-	// LogLevels maps logger names, or `root`, to their level on all brokers and controllers: `TRACE`, `DEBUG`,
-	// `INFO`, `WARN`, `ERROR` or `FATAL`. See [Log levels](../troubleshooting.md#log-levels).
-	LogLevels Settings `yaml:"logLevels" json:",omitempty"`
-	// ShutdownTimeoutSeconds is how long a broker may take to shut down. After that, it is killed, and has to recover
-	// its logs when it starts. Defaults to `180`.
-	ShutdownTimeoutSeconds int `yaml:"shutdownTimeoutSeconds" json:",omitempty"`
-	// StartWaitSeconds is how long a broker that has lost the ends of its logs waits for other brokers to lead, from `30` to `604800`, or `-1` for no limit. See
-	// [Power failures](../power-failures.md#the-bounded-wait). Defaults to two minutes plus an estimate of the log recovery.
-	StartWaitSeconds int `yaml:"startWaitSeconds" json:",omitempty"`
-	// OpenFiles is the open file limit of each broker, which needs a file descriptor for every log segment and connection.
-	// It cannot be lower than the default. Defaults to `100000`.
-	OpenFiles int `yaml:"openFiles" json:",omitempty"`
-	// MaxConcurrentRestarts is how many brokers may restart at the same time, if they are in the same rack and share
-	// no partition. See [Restart in batches](../changes.md#restart-in-batches). Defaults to `1`.
-	MaxConcurrentRestarts int `yaml:"maxConcurrentRestarts" json:",omitempty"`
-	// RebuildThrottle limits how fast a broker copies the replicas that it has lost with a disk or a machine, and keeps
-	// leadership off it during the copy. It is a rate such as `80MiB/s`, or `auto`. See
-	// [Throttle a rebuild](../data.md#throttle-a-rebuild). Defaults to no limit.
-	RebuildThrottle string `yaml:"rebuildThrottle" json:",omitempty"`
-	// MinHealthySeconds is how long the cluster must stay healthy before each broker restarts. See
-	// [Pace a restart](../changes.md#pace-a-restart). Optional.
-	MinHealthySeconds int `yaml:"minHealthySeconds" json:",omitempty"`
-	// BeforeRestart is a shell command that runs on the workstation before each broker restarts. The run stops if it fails. See
-	// [Hooks](../changes.md#hooks). Optional.
-	BeforeRestart string `yaml:"beforeRestart" json:",omitempty"`
-	// AfterRestart is a shell command that runs on the workstation once each restarted broker is back. The run stops if it fails.
-	// Optional.
-	AfterRestart string `yaml:"afterRestart" json:",omitempty"`
-	// HookTimeoutSeconds is how long `beforeRestart` or `afterRestart` may run before it is killed. Defaults to `600`.
-	HookTimeoutSeconds int `yaml:"hookTimeoutSeconds" json:",omitempty"`
+	Overrides     []Override `yaml:"overrides"`
+	kafka.Options `yaml:",inline"`
 	// Adopt lets each broker take over from a manually started broker that uses the same `dataDir`. The
 	// existing broker is stopped and its data is reused. It has no effect if there is no such broker.
 	Adopt bool `yaml:"adopt"`
@@ -417,22 +372,19 @@ type Kafka struct {
 	DeleteData bool `yaml:"deleteData"`
 	// Receipt makes every change that restarts brokers produce numbered canary records to a dedicated topic and
 	// count them at the end. See [Receipts](../changes.md#receipts). Defaults to `true`.
-	Receipt *bool `yaml:"receipt" json:",omitempty"`
+	Receipt *bool `yaml:"receipt"`
 	// Balance controls whether an update reassigns partitions onto new brokers and away from brokers that are
 	// being removed: `ask`, which requires a confirmation, `always` or `never`. Defaults to `ask`.
-	Balance string `yaml:"balance" json:",omitempty"`
+	Balance string `yaml:"balance"`
 	// BalanceTraffic makes the reassignments of an update even out traffic too, as `ops balance` does. Otherwise, they
 	// spread the leaders by count. See [Rebalance the cluster](../topics.md#rebalance-the-cluster).
-	BalanceTraffic bool `yaml:"balanceTraffic" json:",omitempty"`
-	// RaiseLevels finalizes upgrades automatically: the next `ops up` after an upgrade raises the feature
-	// levels to match the software. This cannot be undone.
-	RaiseLevels bool `yaml:"raiseLevels" json:",omitempty"`
+	BalanceTraffic bool `yaml:"balanceTraffic"`
 	// Release selects an Apache Kafka distribution archive to install. Defaults to weir's pinned release of
 	// `version`.
 	Release *Release `yaml:"release"`
 	// Plugins lists third-party JARs for the brokers and controllers, such as a quota callback or a remote
 	// storage manager. See [Plugins](../plugins.md). Optional.
-	Plugins []Plugin `yaml:"plugins" json:",omitempty"`
+	Plugins []Plugin `yaml:"plugins"`
 }
 
 // Override replaces some of the keys under `kafka` for the brokers on the listed machines. It does not apply to
@@ -481,17 +433,17 @@ type Backup struct {
 	Topics []string `yaml:"topics"`
 	// Exclude lists regular expressions for topics that are not copied although they match `topics`, such as
 	// `.*-repartition`. Optional.
-	Exclude []string `yaml:"exclude" json:",omitempty"`
+	Exclude []string `yaml:"exclude"`
 	// To is the destination: an absolute directory on `machine`, or `s3://BUCKET/PREFIX` with the optional parameters
 	// `endpoint` and `region`. Required.
 	To string `yaml:"to"`
 	// AccessKeyID is the access key for an S3 destination. Its secret key is the secret `backup.NAME`. Optional.
 	AccessKeyID string `yaml:"accessKeyId"`
 	// InstanceRole takes the S3 credentials from the IAM role of the EC2 instance `machine`, instead of `accessKeyId`.
-	InstanceRole bool `yaml:"instanceRole" json:",omitempty"`
+	InstanceRole bool `yaml:"instanceRole"`
 	// EncryptionKeys lists ids from `ops backup keygen`, whose keys are the secrets `backup.ID`. The first key encrypts
 	// new objects. During a rotation, the previous key follows it, or `none` if the backup was unencrypted. Optional.
-	EncryptionKeys []string `yaml:"encryptionKeys" json:",omitempty"`
+	EncryptionKeys []string `yaml:"encryptionKeys"`
 	// Keep is how far back a restore can go, such as `30d`. A record is removed that long after Kafka has deleted it.
 	// Defaults to no limit.
 	Keep Duration `yaml:"keep"`
@@ -508,18 +460,18 @@ type Backup struct {
 type Monitoring struct {
 	// Machines lists one or two machines that each run Prometheus and weir's exporter. With two, alerts survive the
 	// loss of any one machine. Defaults to the machine in `prometheus`.
-	Machines []string `yaml:"machines" json:",omitempty"`
+	Machines []string `yaml:"machines"`
 	// Prometheus is the machine that runs the only Prometheus server, if `machines` is omitted. Set it to `none` to
 	// use an existing server; the configuration files for that server are then written to `machines`, or to the first
 	// machine. Defaults to the first machine.
 	Prometheus string `yaml:"prometheus"`
 	// Bind selects the interfaces on which Prometheus and the metrics endpoints listen: `address` for each machine's
 	// address, or `0.0.0.0` or `::` for all interfaces. They have no authentication. Defaults to the value of `kafka.bind`.
-	Bind string `yaml:"bind" json:",omitempty"`
+	Bind string `yaml:"bind"`
 	// Allow lists the IP addresses and CIDR blocks that may connect to Prometheus and the exporters, in addition to
 	// the machines. A secured cluster accepts no others, and requires this key with `prometheus: none`. Without it,
 	// an unauthenticated cluster accepts all.
-	Allow []string `yaml:"allow" json:",omitempty"`
+	Allow []string `yaml:"allow"`
 	// Retention is the time for which metrics are kept, in hours, days or weeks. Defaults to `15d`.
 	Retention string `yaml:"retention" number:"text"`
 	// Interval is the scrape interval. Defaults to `30s`.
@@ -528,7 +480,7 @@ type Monitoring struct {
 	// separated by commas. Optional.
 	Alertmanager string `yaml:"alertmanager"`
 	// Watchdog adds an alert that always fires, for a dead man's switch.
-	Watchdog bool `yaml:"watchdog" json:",omitempty"`
+	Watchdog bool `yaml:"watchdog"`
 	// Alerts overrides individual alerts by name. Each value is either how long the condition must hold before
 	// the alert fires, such as `10m`, or `off`.
 	Alerts Settings `yaml:"alerts"`
@@ -581,11 +533,11 @@ type TLS struct {
 	// Authority is the path of a PEM file with your own CA: first the signing certificate and its private key,
 	// then the rest of the chain. In a secured cluster, use a CA that signs only for this cluster.
 	// Defaults to a CA that weir generates.
-	Authority string `yaml:"authority" json:",omitempty"`
+	Authority string `yaml:"authority"`
 	// Sign is a command that signs certificates, so that the `authority` file does not need to contain the CA's
 	// private key. It reads a certificate signing request and prints the certificate, both in PEM format.
 	// Optional.
-	Sign string `yaml:"sign" json:",omitempty"`
+	Sign string `yaml:"sign"`
 }
 
 // Security configures authentication and authorization.
@@ -594,7 +546,7 @@ type Security struct {
 	Port int `yaml:"port"`
 	// OAuth lets clients authenticate with tokens from an identity provider (SASL/OAUTHBEARER), on `port` and on
 	// external listeners. If omitted, tokens are not accepted.
-	OAuth *OAuth `yaml:"oauth" json:",omitempty"`
+	OAuth *OAuth `yaml:"oauth"`
 }
 
 // OAuth describes the OAuth 2.0 or OpenID Connect provider whose tokens the brokers accept.
@@ -617,10 +569,10 @@ type OAuth struct {
 	Scope string `yaml:"scope"`
 	// AudienceClaim is the claim that must contain `audience`, such as `scope` for Amazon Cognito, whose access tokens
 	// have no `aud`. Defaults to `aud`.
-	AudienceClaim string `yaml:"audienceClaim" json:",omitempty"`
+	AudienceClaim string `yaml:"audienceClaim"`
 	// RequestAudience makes the clients of `ops user credentials` send `audience` as a parameter of their token requests,
 	// which Auth0 requires. Defaults to `false`.
-	RequestAudience bool `yaml:"requestAudience" json:",omitempty"`
+	RequestAudience bool `yaml:"requestAudience"`
 }
 
 // Release identifies a Kafka distribution by its location and checksum.
@@ -637,18 +589,18 @@ type Plugin struct {
 	Name string `yaml:"name"`
 	// Maven lists artifacts as `group:artifact:version`. They are resolved once, with their runtime
 	// dependencies, into a lock file in the project. Set either this key or `archive`. Optional.
-	Maven []string `yaml:"maven" json:",omitempty"`
+	Maven []string `yaml:"maven"`
 	// Archive is the HTTPS URL or local path of a JAR, or of a zip or tar file whose JARs are installed. Optional.
-	Archive string `yaml:"archive" json:",omitempty"`
+	Archive string `yaml:"archive"`
 	// SHA256 is the checksum that `archive` must have, as 64 hexadecimal digits. Without `archive`, omit it.
 	// Optional.
-	SHA256 string `yaml:"sha256" json:",omitempty"`
+	SHA256 string `yaml:"sha256"`
 	// Exclude lists dependencies to omit by artifact name, such as `jackson-core`. With `maven`, `*` omits all
 	// dependencies. Optional.
-	Exclude []string `yaml:"exclude" json:",omitempty"`
+	Exclude []string `yaml:"exclude"`
 	// Isolated keeps the plugin off the servers' class path, so that it can have its own versions of Kafka's
 	// libraries. Use it for tiered storage, which has a class path setting. Defaults to `false`.
-	Isolated bool `yaml:"isolated" json:",omitempty"`
+	Isolated bool `yaml:"isolated"`
 }
 
 // HDFS configures a Hadoop file system.
@@ -775,7 +727,7 @@ type Topic struct {
 	// NeedsAllReplicas suppresses the warning that the topic rejects writes whenever one of its brokers is
 	// down, for example because `min.insync.replicas` equals its replication factor. Set it if that is
 	// intended.
-	NeedsAllReplicas bool `yaml:"needsAllReplicas" json:",omitempty"`
+	NeedsAllReplicas bool `yaml:"needsAllReplicas"`
 	// ImpliedBy is the name of the job that needs the topic, if the topic was not declared explicitly.
 	ImpliedBy string `yaml:"-"`
 }
@@ -801,13 +753,13 @@ type TopicRules struct {
 type User struct {
 	// Authentication is how the user authenticates: `scram` with a password, `mtls` with a client certificate from
 	// `ops user credentials`, or `oauth` with a token, which requires `kafka.security.oauth`. Defaults to `scram`.
-	Authentication string `yaml:"authentication" json:",omitempty"`
+	Authentication string `yaml:"authentication"`
 	// Subject is the value of the principal claim in the tokens of a user with `authentication: oauth`. Defaults to the
 	// user's name.
-	Subject string `yaml:"subject" json:",omitempty"`
+	Subject string `yaml:"subject"`
 	// Unmonitored excludes the client certificates of a user with `authentication: mtls` from the expiry metrics and alerts.
 	// `ops stack export` sets it, because monitoring covers only the certificates from `ops user credentials`.
-	Unmonitored bool `yaml:"unmonitored" json:",omitempty"`
+	Unmonitored bool `yaml:"unmonitored"`
 	// Write lists the topics that the user may produce to.
 	Write []string `yaml:"write"`
 	// Read lists the topics that the user may consume from.
@@ -816,12 +768,12 @@ type User struct {
 	Groups []string `yaml:"groups"`
 	// Streams lists the `application.id` of each Kafka Streams application that the user runs. The user may join that group,
 	// and use the topics and transactional IDs that start with the ID and a hyphen. See [Kafka Streams](../next-to-kafka.md#kafka-streams).
-	Streams []string `yaml:"streams" json:",omitempty"`
+	Streams []string `yaml:"streams"`
 	// ACLs holds additional rules for permissions that the lists above do not cover.
-	ACLs []ACL `yaml:"acls" json:",omitempty"`
+	ACLs []ACL `yaml:"acls"`
 	// Quotas sets per-broker quotas by their Kafka names: `producer_byte_rate`, `consumer_byte_rate`,
 	// `request_percentage` and `controller_mutation_rate`.
-	Quotas map[string]float64 `yaml:"quotas" json:",omitempty"`
+	Quotas map[string]float64 `yaml:"quotas"`
 }
 
 // ACL allows or denies operations on a set of resources.
@@ -874,25 +826,25 @@ type Job struct {
 	Args Settings `yaml:"args"`
 	// HTTP exposes a calculator's web page to other machines. If omitted, the page is only reachable from the
 	// job's machine.
-	HTTP *HTTP `yaml:"http" json:",omitempty"`
+	HTTP *HTTP `yaml:"http"`
 	// Jar is the local path of the application for a job of kind `spark`. Defaults to weir's built-in
 	// application, which counts popular pages.
-	Jar string `yaml:"jar" json:",omitempty"`
+	Jar string `yaml:"jar"`
 	// Class is the main class of `jar`. Defaults to the main class in the jar's manifest.
-	Class string `yaml:"class" json:",omitempty"`
+	Class string `yaml:"class"`
 	// Arguments lists the command-line arguments for `jar`.
-	Arguments []string `yaml:"arguments" number:"text" json:",omitempty"`
+	Arguments []string `yaml:"arguments" number:"text"`
 	// Packages is the path of a lock file that lists the jars that `jar` needs in addition to Spark's.
 	// Optional.
-	Packages string `yaml:"packages" json:",omitempty"`
+	Packages string `yaml:"packages"`
 	// Cores is the total number of cores across all executors of a job of kind `spark`. Defaults to `2`.
-	Cores int `yaml:"cores" json:",omitempty"`
+	Cores int `yaml:"cores"`
 	// Memory is the heap size of each executor of a job of kind `spark`. Defaults to `512m`.
-	Memory string `yaml:"memory" number:"text" json:",omitempty"`
+	Memory string `yaml:"memory" number:"text"`
 	// DriverMemory is the heap size of the Spark driver, which runs on `machine`. Defaults to `512m`.
-	DriverMemory string `yaml:"driverMemory" number:"text" json:",omitempty"`
+	DriverMemory string `yaml:"driverMemory" number:"text"`
 	// Config holds Spark settings for a job of kind `spark`.
-	Config Settings `yaml:"config" json:",omitempty"`
+	Config Settings `yaml:"config"`
 	// SnapshotTopic and DeadLetterTopic are a calculator's output topics. Their names are derived from Topic.
 	SnapshotTopic   string `yaml:"-"`
 	DeadLetterTopic string `yaml:"-"`
@@ -917,7 +869,7 @@ type HTTP struct {
 }
 
 // Settings is a map whose values are passed through as written. Numbers and booleans do not need quotes.
-type Settings map[string]string
+type Settings = kafka.Settings
 
 // Tunable is either a value or `keep`, which leaves the machine's current value unchanged.
 type Tunable string

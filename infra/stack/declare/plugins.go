@@ -6,11 +6,8 @@ import (
 	"weir/provision/release/plugin"
 )
 
-// Plugins returns the input for a list of plugins. It is nil for an empty list, so that existing stacks see no diff.
+// Plugins returns the input for a list of plugins.
 func Plugins(plugins []plugin.Plugin) weir.PluginArrayInput {
-	if len(plugins) == 0 {
-		return nil
-	}
 	var inputs weir.PluginArray
 	for _, p := range plugins {
 		var args weir.PluginArgs

@@ -2,6 +2,8 @@ package parse_test
 
 import (
 	"encoding/json"
+	"encoding/json/jsontext"
+	jsonv2 "encoding/json/v2"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -51,7 +53,9 @@ func outcome(t *testing.T, name string, text []byte) string {
 		fmt.Fprintf(&b, "warning: %s\n", w)
 	}
 	for _, part := range []any{c, catalog.Inventory(c, "/project")} {
-		shown, err := json.MarshalIndent(part, "", "  ")
+		_, isConfig := part.(config.Config)
+		omitZero := jsonv2.OmitZeroStructFields(isConfig)
+		shown, err := jsonv2.Marshal(part, json.DefaultOptionsV1(), omitZero, jsontext.WithIndent("  "))
 		if err != nil {
 			t.Fatal(err)
 		}

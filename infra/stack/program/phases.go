@@ -3,6 +3,8 @@ package program
 import (
 	"crypto/sha256"
 	"encoding/json"
+	"encoding/json/jsontext"
+	jsonv2 "encoding/json/v2"
 	"fmt"
 	"os"
 	"strings"
@@ -74,9 +76,13 @@ func declareVerification(d *declare.Declaration) error {
 	return err
 }
 
-// revision returns a digest of the config that is the same in every clone of the project.
+// revision returns a digest of the config that is the same in every clone of the project. It depends neither on the
+// order of the fields nor on the unset ones, so a new key does not change it.
 func revision(c config.Config, home string) (string, error) {
-	encoded, err := json.Marshal(c)
+	encoded, err := jsonv2.Marshal(c, json.DefaultOptionsV1(), jsonv2.OmitZeroStructFields(true))
+	if err == nil {
+		err = (*jsontext.Value)(&encoded).Canonicalize()
+	}
 	if err != nil {
 		return "", err
 	}
@@ -85,7 +91,7 @@ func revision(c config.Config, home string) (string, error) {
 		if dir.path == "" {
 			continue
 		}
-		quoted, _ := json.Marshal(dir.path + "/") // a string can always be encoded
+		quoted, _ := jsontext.AppendQuote(nil, dir.path+"/") // invalid UTF-8 is replaced, as in the config
 		text = strings.ReplaceAll(text, strings.TrimSuffix(string(quoted), `"`), `"`+dir.name+"/")
 	}
 	return fmt.Sprintf("%x", sha256.Sum256([]byte(text))), nil

@@ -125,7 +125,12 @@ type schema struct {
 // readSchema parses the config types.
 func readSchema(t *testing.T) *schema {
 	t.Helper()
-	return parseSchema(t, "../config/config.go", "../config/secret.go")
+	s := parseSchema(t, "../config/config.go", "../config/secret.go")
+	shared := parseSchema(t, "../../../provision/kafka/options.go").keys("Options")
+	section := s.structs["Kafka"].Fields
+	embedded := slices.IndexFunc(section.List, func(f *ast.Field) bool { return len(f.Names) == 0 })
+	section.List = slices.Replace(section.List, embedded, embedded+1, shared...)
+	return s
 }
 
 // parseSchema returns the types that the given Go files declare.

@@ -16,6 +16,8 @@ import (
 type Traits struct {
 	// Passive lists the inputs that only affect how a change is made. Editing them causes no update.
 	Passive []string
+	// Defaults lists the inputs that a stack may pass or omit without a change.
+	Defaults Defaults
 	// DeleteBeforeReplace makes the engine delete a resource before it creates the replacement.
 	DeleteBeforeReplace bool
 	// MarksUnknowns is true if the outputs of a preview have placeholders for their unknown parts.

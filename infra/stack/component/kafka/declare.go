@@ -29,16 +29,13 @@ func declareBrokers(d *declare.Declaration) (err error) {
 	needs := slices.Concat(d.Hosts, d.Prerequisites)
 	args := &weir.KafkaArgs{
 		Cluster: pulumi.String(s.Cluster), Brokers: brokers, Port: pulumi.Int(s.BaseListener().Port), Bind: declare.OptionalString(s.Brokers[0].Bind),
-		Release: d.Release(), DeleteData: pulumi.Bool(d.DeleteData()), Receipt: receipt(d), Overrides: overridesInput(s.Overrides),
+		Release: d.Release(), DeleteData: pulumi.Bool(d.DeleteData()), Overrides: overridesInput(s.Overrides),
 		Plugins: declare.Plugins(s.Plugins), TopicMinInsyncReplicas: topicMinISR(d),
 		Balance: declare.OptionalString(d.Config.Kafka.Balance), BalanceTraffic: declare.OptionalBool(d.Config.Kafka.BalanceTraffic),
 	}
 	args.RequireConfirmation = pulumi.BoolPtrFromPtr(d.Config.RequireConfirmation)
-	if len(controllers) > 0 {
-		args.Controllers = controllers
-	} else { // leave these inputs unset, so that existing stacks see no diff
-		s.ControllerDataDir, s.ControllerHeap = "", ""
-	}
+	args.Controllers = controllers
+	args.Receipt = pulumi.Bool(!d.Cluster.Kafka.NoReceipt)
 	declareListeners(args, s)
 	if len(s.Secrets) > 0 {
 		args.Secrets = pulumi.ToSecret(pulumi.ToStringMap(s.Secrets)).(pulumi.StringMapOutput)
@@ -48,7 +45,6 @@ func declareBrokers(d *declare.Declaration) (err error) {
 			Port: pulumi.IntPtr(s.TLS.Port), BrokersPort: pulumi.IntPtr(s.TLS.BrokersPort), Authority: declare.OptionalString(d.Config.Kafka.TLS.Authority), Sign: declare.OptionalString(d.Config.Kafka.TLS.Sign),
 		}
 	}
-	s.Mode = kafka.Mode(d.Cluster.Kafka.Mode) // empty for the original default, so that existing stacks see no diff
 	carry.Copy(args, s)
 	carry.Copy(args, s.Layout)
 	d.Brokers, err = weir.NewKafka(d.Context, d.Name("kafka"), args, d.Options(s.Brokers[0].Machine, needs...)...)
@@ -69,13 +65,4 @@ func topicMinISR(d *declare.Declaration) pulumi.IntMapInput {
 		all[t.Name] = pulumi.Int(kafka.Topic{Config: t.Config}.MinISR(d.Cluster.Kafka.MinInsyncReplicas))
 	}
 	return all
-}
-
-// receipt returns the "receipt" input. It is nil unless receipts are disabled, so that existing stacks see no
-// diff.
-func receipt(d *declare.Declaration) pulumi.BoolPtrInput {
-	if !d.Cluster.Kafka.NoReceipt {
-		return nil
-	}
-	return pulumi.BoolPtr(false)
 }

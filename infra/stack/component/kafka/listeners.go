@@ -15,25 +15,20 @@ import (
 	"weir/provision/remote/address"
 )
 
-// declareListeners sets the inputs for the custom and external listeners, and for security. Inputs that the stack
-// file omits stay unset, so that existing stacks see no diff.
+// declareListeners sets the inputs for the custom and external listeners, and for security.
 func declareListeners(args *weir.KafkaArgs, s kafka.Spec) {
 	var custom weir.KafkaListenerArray
 	for _, l := range s.Listened() {
 		custom = append(custom, weir.KafkaListenerArgs{Name: pulumi.String(l.Name), Protocol: pulumi.String(l.Protocol), Port: pulumi.Int(l.Port)})
 	}
-	if len(custom) > 0 {
-		args.Listeners = custom
-	}
+	args.Listeners = custom
 	var external weir.KafkaExternalListenerArray
 	for _, l := range s.ExternalListeners {
 		var one weir.KafkaExternalListenerArgs
 		carry.Copy(&one, l)
 		external = append(external, one)
 	}
-	if len(external) > 0 {
-		args.ExternalListeners = external
-	}
+	args.ExternalListeners = external
 	if s.Security == nil {
 		return
 	}

@@ -39,11 +39,8 @@ func excludeFromOverrides(k *config.Kafka, excluded func(string) bool) {
 	k.Overrides = kept
 }
 
-// overridesInput returns the "overrides" input. It is nil without overrides, so that existing stacks see no diff.
+// overridesInput returns the "overrides" input.
 func overridesInput(all []kafka.Override) weir.KafkaOverrideArrayInput {
-	if len(all) == 0 {
-		return nil
-	}
 	var list weir.KafkaOverrideArray
 	for _, o := range all {
 		args := weir.KafkaOverrideArgs{Machines: pulumi.ToStringArray(o.Machines)}

@@ -58,10 +58,7 @@ func declareContainers(d *declare.Declaration) error {
 		if !m.Container {
 			continue
 		}
-		var published pulumi.IntPtrInput // unset by default, so that existing stacks see no diff
-		if port := d.Config.Containers.PublishedPort(m.Address); port != 0 {
-			published = pulumi.Int(port)
-		}
+		published := pulumi.Int(d.Config.Containers.PublishedPort(m.Address))
 		container, err := weir.NewMachine(d.Context, d.Name(m.Name), &weir.MachineArgs{
 			Stack: pulumi.String(d.Config.Name), Machine: pulumi.String(m.Name),
 			Subnet: pulumi.String(d.Config.Containers.Subnet), Address: pulumi.String(m.Address), PublishedPort: published,
