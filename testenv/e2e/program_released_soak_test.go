@@ -45,12 +45,14 @@ func TestProgram_UpgradesFromRelease_Soak(t *testing.T) {
 	records.check(t)
 }
 
-// buildProgramIn builds testdata/program with the SDK of a checkout.
+// buildProgramIn builds testdata/program with the SDK of a checkout, without the parts that the release's SDK lacks.
 func buildProgramIn(t *testing.T, checkout string) string {
 	t.Helper()
 	binary := filepath.Join(t.TempDir(), "program")
-	source := filepath.Join(repositoryOf(t), "testenv/e2e/testdata/program/main.go")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-C", checkout, "-ldflags", "-s -w", "-o", binary, source).CombinedOutput(); err != nil {
+	source := filepath.Join(repositoryOf(t), "testenv/e2e/testdata/program")
+	build := exec.CommandContext(t.Context(), "go", "build", "-C", checkout, "-ldflags", "-s -w", "-o", binary,
+		filepath.Join(source, "main.go"), filepath.Join(source, "released.go"))
+	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build the program in %s: %v\n%s", checkout, err, out)
 	}
 	return binary
