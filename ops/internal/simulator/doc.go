@@ -29,8 +29,8 @@
 //	go test -tags soak -v -timeout 0 ./ops/internal/simulator -run TestMutants_Soak -mutant-seed 2 -mutants 40
 //
 // Hazards are listed, because random scenarios rarely contain an operator's mistake. Mutants are drawn at random, because
-// chosen ones would favor the checks that the simulator is known to exercise. In the default sample of 20, the searches find 15
-// and dedicated tests find 4; the remaining one disables a check that a gate repeats.
+// chosen ones would favor the checks that the simulator is known to exercise. In the default sample of 20, the searches
+// find 16, and dedicated tests find the other 4.
 //
 // # Extending it
 //

@@ -44,7 +44,7 @@ const (
 
 // The shares of the sample that the searches must find, and that they and the unit tests must find together.
 // Each is one mutant below the measurement in the package comment.
-const minSearchPercent, minFoundPercent = 70, 75
+const minSearchPercent, minFoundPercent = 75, 95
 
 // TestMutants_Soak disables a seeded sample of the conditions that refuse or wait, one at a time, and reports which tests
 // notice. All mutants share one build. One run of the searches records the scenarios in which each condition is true,
