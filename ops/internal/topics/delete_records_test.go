@@ -91,7 +91,7 @@ func (b realBroker) testRefusedDeletions(t *testing.T) {
 	b.expect(t, "topic delete-records kept --yes-delete-data --before-time 1969-12-31T23:59:59.999Z", "there are no records to delete")
 	b.expect(t, "topic describe kept", "0 to 5")
 
-	a, _ := b.app()
+	a, _ := b.app(t)
 	s, err := a.Session(t.Context())
 	noError(t, err)
 	defer s.Close()

@@ -44,7 +44,7 @@ func await(t *testing.T, condition func() error) {
 // awaitGroup waits until a group satisfies a condition.
 func (b realBroker) awaitGroup(t *testing.T, name string, condition func(group.Description) bool) (d group.Description) {
 	t.Helper()
-	a, _ := b.app()
+	a, _ := b.app(t)
 	await(t, func() error {
 		return a.WithSession(t.Context(), time.Minute, func(ctx context.Context, s *opsconn.Session) (err error) {
 			if d, err = group.Describe(ctx, s, name); err == nil && !condition(d) {

@@ -86,7 +86,7 @@ type onRead struct {
 
 func (r onRead) Read(p []byte) (int, error) { r.do(); return r.answer.Read(p) }
 
-func (b realBroker) app() (*app.App, *strings.Builder) {
+func (b realBroker) app(t *testing.T) (*app.App, *strings.Builder) {
 	a, stderr := apptest.WithInput(t, "")
 	a.Inventory = b.inventory
 	return a, stderr
@@ -94,7 +94,7 @@ func (b realBroker) app() (*app.App, *strings.Builder) {
 
 // run runs a command, and returns its stdout, and its stderr with any error. If atPrompt is not nil, it is called before the prompt is confirmed.
 func (b realBroker) run(t *testing.T, line string, atPrompt func()) (stdout, stderr string) {
-	a, errs := b.app()
+	a, errs := b.app(t)
 	var out strings.Builder
 	if a.Console.Out = &out; atPrompt != nil {
 		a.Console.Interactive, a.Console.In = true, onRead{sync.OnceFunc(atPrompt), strings.NewReader("yes\n")}

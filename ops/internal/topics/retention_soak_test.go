@@ -59,7 +59,7 @@ func (b realBroker) load(t *testing.T, args string, ages ...time.Duration) strin
 	for _, age := range ages {
 		fmt.Fprintf(&lines, `{"value":"v","time":%d}`+"\n", time.Now().Add(-age).UnixMilli())
 	}
-	a, stderr := b.app()
+	a, stderr := b.app(t)
 	a.Console.In = strings.NewReader(lines.String())
 	root := &cobra.Command{Use: "ops", SilenceErrors: true, SilenceUsage: true}
 	root.AddCommand(Commands(a)...)

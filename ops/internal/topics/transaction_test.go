@@ -380,7 +380,7 @@ func (b realBroker) testTransactionPermissions(t *testing.T) {
 
 // testDoctor uses the transactions that testTransactionPermissions has left open.
 func (b realBroker) testDoctor(t *testing.T) {
-	a, _ := b.app()
+	a, _ := b.app(t)
 	s, err := a.Session(t.Context())
 	noError(t, err)
 	defer s.Close()
