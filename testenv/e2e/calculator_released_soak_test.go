@@ -63,12 +63,12 @@ func TestCalculator_RebuildsReleasedJob_Soak(t *testing.T) {
 	s.shell(t, 0, "echo 'before|1|1|1' | ops console producer visits")
 	awaitTop("before")
 	ops(0, "topic delete visits --allow-declared --yes-delete-data")
-	s.up(t, 10, untuned+jobs)
+	s.up(t, 0, untuned+jobs)
 
 	s.usePrograms(t, filepath.Join(repositoryOf(t), "bin"))
 	const keepTotals = "job rebuild top --keep-totals --from earliest --yes"
 	wantAll(t, ops(1, keepTotals), "too old", "ops up")
-	t.Log(s.up(t, 10, untuned+anonymousLine+jobs))
+	wantAll(t, s.up(t, 1, untuned+anonymousLine+jobs), "--keep-totals")
 	wantAll(t, ops(1, "job rebuild top --from-snapshots --yes"), "did not start", "a deleted topic named visits")
 	ops(0, keepTotals)
 	s.shell(t, 0, "echo 'after|1|1|1' | ops console producer visits")
