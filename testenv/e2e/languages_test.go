@@ -92,7 +92,7 @@ func (s twoStacks) create(t *testing.T) {
 	wantAll(t, s.app.must(t, pulumiFailed, "cp Pulumi.dev.yaml wrong.yaml && pulumi preview --config-file wrong.yaml --config weir:password=wrong"), "check the credentials")
 	s.refused(t, "shop.orders", "billing.orders", "missing permission: DescribeConfigs and Describe on topic billing.orders")
 	s.refused(t, "factor=3", "factor=4", "the cluster has 3 brokers")
-	s.app.edit(t, "__main__.py", "=True,", "=True, delete_data=True,")
+	s.app.edit(t, "__main__.py", "factor=3,", "factor=3, delete_data=True,")
 	wantNone(t, s.app.must(t, 0, "pulumi up --yes --diff && pulumi stack export")+s.platform.must(t, 0, "pulumi stack export"), password)
 	s.platform.must(t, 0, "seq -f order-%g 100 | ops console producer shop.orders")
 	s.platform.must(t, 0, "pulumi preview --expect-no-changes")
