@@ -68,7 +68,8 @@ func TestCalculator_RebuildsReleasedJob_Soak(t *testing.T) {
 	s.usePrograms(t, filepath.Join(repositoryOf(t), "bin"))
 	const keepTotals = "job rebuild top --keep-totals --from earliest --yes"
 	wantAll(t, ops(1, keepTotals), "too old", "ops up")
-	wantAll(t, s.up(t, 1, untuned+anonymousLine+jobs), "--keep-totals")
+	s.declare(t, untuned+anonymousLine+jobs)
+	wantAll(t, ops(10, "up --yes"), "--keep-totals")
 	wantAll(t, ops(1, "job rebuild top --from-snapshots --yes"), "did not start", "a deleted topic named visits")
 	ops(0, keepTotals)
 	s.shell(t, 0, "echo 'after|1|1|1' | ops console producer visits")
