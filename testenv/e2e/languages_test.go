@@ -117,7 +117,7 @@ func (s twoStacks) lookUp(t *testing.T) {
 }
 
 func (s twoStacks) change(t *testing.T) {
-	s.refused(t, `"604800000"`, `"1"`, "100 of", "WEIR_EXPIRE_RECORDS=shop.orders pulumi up")
+	s.refused(t, `"604800000"`, `"1"`, "an unknown number of records", "WEIR_EXPIRE_RECORDS=shop.orders pulumi up")
 	s.refused(t, "factor=3", "factor=2", "which a client cannot change")
 	s.app.edit(t, "__main__.py", "partitions=3", "partitions=5", "604800000", "904800000")
 	s.app.must(t, 0, pulumiUp)
