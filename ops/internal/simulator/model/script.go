@@ -118,7 +118,7 @@ var (
 
 // Run runs a script.
 func (c connection) Run(ctx context.Context, s remote.Script) (remote.Result, error) {
-	c.world.Scripts.Add(1)
+	c.world.receive(&c.world.Scripts)
 	switch {
 	case ctx.Err() != nil:
 		return remote.Result{}, context.Cause(ctx)

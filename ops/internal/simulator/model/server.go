@@ -92,7 +92,7 @@ func (l *link) serve(conn net.Conn) {
 		if request == nil {
 			return
 		}
-		c.Requests.Add(1)
+		c.receive(&c.Requests)
 		c.orderThrottles(request)
 		response, lost := c.respond(request)
 		l.timedOut.Store(lost)

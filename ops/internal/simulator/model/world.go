@@ -30,6 +30,8 @@ const (
 type World struct {
 	// Scripts and Requests count the scripts that the machines and the Kafka requests that the nodes have received.
 	Scripts, Requests atomic.Int64
+	// OnReceive, if set, is called before each of them is handled, and may block.
+	OnReceive func()
 
 	// OnMutation, if set, is called after each change that weir makes to a machine or to the cluster. It may call
 	// [Mutation.Snapshot], but no method of the World.
@@ -91,6 +93,13 @@ func (w *World) Clone() *World {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.clone()
+}
+
+func (w *World) receive(count *atomic.Int64) {
+	count.Add(1)
+	if w.OnReceive != nil {
+		w.OnReceive()
+	}
 }
 
 func (s *state) clone() *World {
