@@ -89,19 +89,20 @@ func (c lostEnsemble) loseEnsemble(t *testing.T) {
 		return strings.Contains(checkpoints, fmt.Sprintln(undeclaredTopic, 0, undeclaredRecords)) ||
 			!pace(t.Context(), time.Second)
 	})
-	for _, script := range []string{
-		"systemctl kill --signal=STOP weir-kafka",
-		"systemctl stop --no-block weir-kafka; systemctl kill --signal=KILL weir-kafka || :; systemctl stop weir-kafka",
-		"systemctl stop weir-zookeeper; rm -r " + memberData,
-	} {
+	onAll := func(script string) {
 		for n := 1; n <= 3; n++ {
 			on(t, c.machine(n), script)
 		}
 	}
+	onAll("systemctl kill --signal=STOP weir-kafka")
+	onAll("systemctl stop weir-zookeeper; rm -r " + memberData)
+	onAll("systemctl start weir-zookeeper")
+	eventuallyWithin(t, bootTimeout, "ops doctor names the loss while the brokers hang", func() bool {
+		return strings.Contains(c.must(t, 10, "doctor"), "ZooKeeper has lost its data: it has no cluster id")
+	})
+	onAll(fmt.Sprintf(killUnits, kafkaUnit))
 	on(t, c.machine(leader), "truncate -s "+size+" "+undeclaredLog)
-	for n := 1; n <= 3; n++ {
-		on(t, c.machine(n), "systemctl start --no-block weir-zookeeper weir-kafka")
-	}
+	onAll("systemctl start --no-block weir-kafka")
 	awaitCrashLoop(t, c.filesCluster, leader%3+1, "weir-kafka")
 }
 

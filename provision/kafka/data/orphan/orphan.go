@@ -79,12 +79,12 @@ type Result struct {
 // Kafka creates a topic's znode before its directories, and renames them before it deletes the znode. A directory that is listed both
 // before and after its znode is found missing therefore belongs to no creation or deletion in progress.
 func Find(ctx context.Context, admin *cluster.Admin) (Result, error) {
-	r, err := FindWith(ctx, admin, func([]string) {})
-	loss, unknown := r.listing.loss(ctx)
-	if loss != nil {
-		r.Loss = loss
-		return r, nil // the brokers cannot run, which explains any error
+	first := list(ctx, admin)
+	loss, unknown := first.loss(ctx) // before any request to the brokers, which can hang without their ensemble
+	if loss != nil {                 // the brokers cannot run, which explains any error
+		return Result{Ensemble: first.ensemble.ZooKeeper, Loss: loss, listing: first}, nil
 	}
+	r, err := first.confirm(ctx, admin)
 	return r, cmp.Or(err, unknown)
 }
 
@@ -92,10 +92,15 @@ func Find(ctx context.Context, admin *cluster.Admin) (Result, error) {
 func FindWith(ctx context.Context, admin *cluster.Admin, onEnsemble func(addresses []string)) (Result, error) {
 	first := list(ctx, admin)
 	onEnsemble(first.ensemble.ZooKeeper)
-	r := Result{Ensemble: first.ensemble.ZooKeeper, listing: first}
-	suspects, err := first.orphans(ctx)
+	return first.confirm(ctx, admin)
+}
+
+// confirm returns the orphaned topics that a second listing also has.
+func (l listing) confirm(ctx context.Context, admin *cluster.Admin) (Result, error) {
+	r := Result{Ensemble: l.ensemble.ZooKeeper, listing: l}
+	suspects, err := l.orphans(ctx)
 	if err != nil || len(suspects) == 0 {
-		return r, cmp.Or(err, first.err)
+		return r, cmp.Or(err, l.err)
 	}
 	second := list(ctx, admin)
 	confirmed, err := second.orphans(ctx)
