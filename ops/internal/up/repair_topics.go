@@ -31,7 +31,7 @@ func (r *repairRun) offerTopicRevert(ctx context.Context) error {
 	if err != nil || len(changes) == 0 {
 		return err
 	}
-	r.Console.Warn("topics were changed manually:\n  " + strings.Join(changes, "\n  "))
+	r.Console.Warn("topics differ from their declared settings:\n  " + strings.Join(changes, "\n  "))
 	revert := r.flags.revertTopics
 	if !revert && !r.flags.DryRun && r.canPrompt() {
 		if revert, err = r.progress.Confirm("Revert these changes?"); err != nil {
