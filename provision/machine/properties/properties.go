@@ -75,7 +75,7 @@ func (f File) String() string {
 			if line.Note != "" {
 				comment(&b, line.Note)
 			}
-			b.WriteString(escape(line.Key, " :=#!") + "=" + escapeValue(line.Value) + "\n")
+			b.WriteString(escape(line.Key, " :=#!") + "=" + EscapeValue(line.Value) + "\n")
 		}
 	}
 	return b.String()
@@ -87,8 +87,8 @@ func comment(b *strings.Builder, s string) {
 	}
 }
 
-// escapeValue is like escape but also escapes a leading space, which a parser would otherwise skip.
-func escapeValue(v string) string {
+// EscapeValue is like escape but also escapes a leading space, which a parser would otherwise skip.
+func EscapeValue(v string) string {
 	e := escape(v, "")
 	if strings.HasPrefix(e, " ") {
 		return `\` + e

@@ -16,6 +16,7 @@ import (
 
 	"weir/provision/inventory"
 	"weir/provision/kafka/security/certificate"
+	"weir/provision/machine/properties"
 )
 
 // Client holds the values from which a user's client files are generated.
@@ -57,13 +58,13 @@ var files embed.FS
 
 // templates holds the client file templates, with functions that quote user-supplied strings for each format.
 var templates = template.Must(template.New("").Funcs(template.FuncMap{
-	// jaas double-quotes a value for a JAAS config inside a properties file, which requires doubling each
-	// backslash again.
+	// jaas double-quotes a value for a JAAS config inside a properties file, which has its own escapes.
 	"jaas": func(text string) string {
 		quoted := strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(text)
-		return `"` + strings.ReplaceAll(quoted, `\`, `\\`) + `"`
+		return `"` + properties.EscapeValue(quoted) + `"`
 	},
-	"quote": func(text string) string { return fmt.Sprintf("%q", text) },
+	"property": properties.EscapeValue,
+	"quote":    func(text string) string { return fmt.Sprintf("%q", text) },
 }).ParseFS(files, "files/*"))
 
 // CreateDir creates the client's directory, which only its owner can read.

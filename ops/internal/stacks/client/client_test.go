@@ -70,6 +70,20 @@ func TestWrite_Golden(t *testing.T) {
 	}
 }
 
+// Java reads the file as ISO 8859-1.
+func TestWrite_EscapesPasswordAndPathForJava(t *testing.T) {
+	c := Client{User: "shop", Password: "grün", Mechanism: "SCRAM-SHA-512", Dir: filepath.Join(t.TempDir(), "jürgen")}
+	if _, err := c.Write(); err != nil {
+		t.Fatal(err)
+	}
+	text, err := os.ReadFile(filepath.Join(c.Dir, "client.properties"))
+	for _, want := range []string{`password="gr\u00fcn"`, `j\u00fcrgen/ca.pem`} {
+		if err != nil || !strings.Contains(string(text), want) {
+			t.Errorf("got %s and %v, want %s", text, err, want)
+		}
+	}
+}
+
 func TestShellExample_NamesOldLibrdkafkaAfterFailure(t *testing.T) {
 	c := Client{Dir: t.TempDir(), Mechanism: access.SCRAM512, Topic: "orders", Writes: true, Reads: true}
 	must(c.Write())(t)
