@@ -69,6 +69,7 @@ func testProgram_PreviewNamesLosses(t *testing.T) {
 	s := newProgramStack(t, 1, topics...)
 	users := s.Cluster["users"].(section)
 	users["partner"] = section{"authentication": "mtls", "read": []string{"logs"}}
+	s.Cluster["requireConfirmation"] = false // a refusal would end the preview before its other warnings
 	s.run(t, 0, "pulumi up --yes")
 	s.fill(t, "logs")
 	step(t, "no change", func(t *testing.T) {
@@ -99,6 +100,7 @@ func testProgram_PreviewNamesLosses(t *testing.T) {
 		wantAll(t, s.run(t, 0, "pulumi preview --refresh=false"), "expires up to 300 of 300 records", "removing topic swap deletes all its records if deleteData was set")
 	})
 	step(t, "the hint consents to the expiry", func(t *testing.T) {
+		delete(s.Cluster, "requireConfirmation")
 		output := s.run(t, 0, suggested(t, s.run(t, pulumiFailed, pulumiUp), "WEIR_EXPIRE_RECORDS=logs pulumi up")+" --yes")
 		wantAll(t, output, "removing topic swap deletes it") // the failed update has left that pending
 		wantNone(t, s.run(t, 0, "pulumi preview --expect-no-changes"), "removing")
