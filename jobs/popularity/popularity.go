@@ -155,7 +155,7 @@ func Run(ctx context.Context, s Settings, stdout io.Writer, log *slog.Logger) er
 	return err
 }
 
-// report answers a request with the first outcome of this process.
+// report writes the first outcome of this process, if it started with a request.
 func (c *calculator) report(outcome request.Outcome) {
 	if !c.owesOutcome {
 		return
@@ -224,7 +224,7 @@ type calculator struct {
 	progress atomic.Pointer[Progress]
 	// onSpark is the latest ranking published by the Spark job.
 	onSpark atomic.Pointer[snapshot.Top]
-	// owesOutcome is true until the process has answered the request with which it started.
+	// owesOutcome is true until the process has reported the outcome of the request with which it started.
 	owesOutcome bool
 }
 

@@ -43,7 +43,7 @@ const calculatorStack = `topics: [{name: visits, partitions: 1, replicationFacto
 jobs: [{name: top, kind: popularity, machine: MACHINE, topic: visits}]
 `
 
-// The release's calculator refuses to start, and cannot answer a request. The hints must still lead to its totals.
+// The release's calculator refuses to start, and reports no outcome. The hints must still lead to its totals.
 func TestCalculator_RebuildsReleasedJob_Soak(t *testing.T) {
 	s := newSSHStack(t, "released-job", 1)
 	jobs := strings.Replace(calculatorStack, "MACHINE", s.machines[0].Name, 1)

@@ -45,7 +45,7 @@ func TestProgram_UpgradesFromRelease_Soak(t *testing.T) {
 	records.check(t)
 }
 
-// buildProgramIn builds testdata/program with the SDK of a checkout, without the parts that the release's SDK lacks.
+// buildProgramIn builds testdata/program with the SDK of a checkout, without the parts that need a newer SDK.
 func buildProgramIn(t *testing.T, checkout string) string {
 	t.Helper()
 	binary := filepath.Join(t.TempDir(), "program")

@@ -8,7 +8,7 @@ if ! grep -qaF -- "${outcome:?}" "$program"; then
   echo "the installed job binary is too old to support this rebuild" >&2
   exit "${too_old:?}"
 fi
-# Otherwise, a process that is starting could take the request, and be restarted before it has answered.
+# Otherwise, a process that is starting could take the request, and be restarted before it has reported the outcome.
 systemctl stop -- "$unit"
 systemctl reset-failed -- "$unit" || : # resets the count of restarts; an unloaded unit has none
 for name in ${requests:?} "$outcome"; do

@@ -16,8 +16,8 @@ import (
 //go:embed outcome.sh
 var outcomeScript string
 
-// Outcome returns a calculator's answer to a request. The zero value means that it is still starting. The unit's count
-// of restarts must have been reset before the start.
+// Outcome returns the outcome of a calculator's start. The zero value means that it is still starting. The unit's
+// count of restarts must have been reset before the start.
 func Outcome(ctx context.Context, on remote.Runner, job inventory.Job) (request.Outcome, error) {
 	ctx, cancel := timeout.Limit(ctx, probeTimeout)
 	defer cancel()
@@ -28,14 +28,14 @@ func Outcome(ctx context.Context, on remote.Runner, job inventory.Job) (request.
 		return request.Outcome{}, err
 	}
 	state, rest, _ := strings.Cut(string(out.Stdout), "\n")
-	restarts, answer, _ := strings.Cut(rest, "\n")
+	restarts, reported, _ := strings.Cut(rest, "\n")
 	var outcome request.Outcome
-	if answer != "" {
-		if err := json.Unmarshal([]byte(answer), &outcome); err != nil {
+	if reported != "" {
+		if err := json.Unmarshal([]byte(reported), &outcome); err != nil {
 			return request.Outcome{}, fmt.Errorf("machine %s: invalid %s: %w", on.Machine(), request.OutcomeFile, err)
 		}
 	} else if restarts != "0" || state == "inactive" || state == "failed" {
-		outcome.Error = "it exited without an answer"
+		outcome.Error = "it exited without reporting an outcome"
 	}
 	outcome.Error = named(remote.Plain(strings.Join(strings.Fields(outcome.Error), " ")), job)
 	return outcome, nil

@@ -14,24 +14,24 @@ import (
 func TestOutcome(t *testing.T) {
 	const systemctl = `systemctl() { printenv "${2#--property=}"; }` + "\n"
 	running := request.Outcome{Running: true}
-	silent := request.Outcome{Error: "it exited without an answer"}
+	silent := request.Outcome{Error: "it exited without reporting an outcome"}
 	for _, c := range []struct {
 		name, state, restarts string
-		answer, want          request.Outcome
+		reported, want        request.Outcome
 	}{
 		{name: "starting", state: "active", restarts: "0"},
-		{name: "running", state: "active", restarts: "0", answer: running, want: running},
+		{name: "running", state: "active", restarts: "0", reported: running, want: running},
 		{name: "killed", state: "active", restarts: "1", want: silent},
 		{name: "stopped", state: "inactive", restarts: "0", want: silent},
 		{
 			name: "refused, then restarted", state: "active", restarts: "1",
-			answer: request.Outcome{Error: "no;\n run `ops job rebuild NAME`"},
-			want:   request.Outcome{Error: "no; run `ops job rebuild top`"},
+			reported: request.Outcome{Error: "no;\n run `ops job rebuild NAME`"},
+			want:     request.Outcome{Error: "no; run `ops job rebuild top`"},
 		},
 	} {
 		dir := t.TempDir()
-		if c.answer != (request.Outcome{}) {
-			if err := request.Report(dir, c.answer); err != nil {
+		if c.reported != (request.Outcome{}) {
+			if err := request.Report(dir, c.reported); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -207,8 +207,8 @@ func (t Topic) cautiousConfig() map[string]string {
 	return map[string]string{"cleanup.policy": "delete", "retention.ms": forever, "retention.bytes": "-1"}
 }
 
-// Declare gives a topic whose settings are lost its declared settings, except for those that delete records. The lost
-// values may have differed from the declared ones.
+// Declare gives a topic whose settings are lost its declared settings, except for the retention and the cleanup policy.
+// The lost values may have differed from the declared ones.
 func (r Recovery) Declare(topic string, config map[string]string) {
 	i := slices.IndexFunc(r.Topics, func(t registry.RestoredTopic) bool { return t.Name == topic })
 	if i < 0 || internaltopic.Policy(topic) != "" {
